@@ -170,7 +170,7 @@ public final class Compare implements Callable<Integer> {
         CertificateFiles files =
             new TestCertificateAuthority("compare")
                 .issueTo(directory.resolve("certificates"), "n1", "127.0.0.1");
-        flags.addAll(files.flags());
+        files.flags().stream().filter(flag -> !flag.startsWith("--peer-")).forEach(flags::add);
         yield Stage.tls(files);
       }
     };

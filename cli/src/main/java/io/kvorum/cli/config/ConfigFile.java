@@ -3,6 +3,7 @@ package io.kvorum.cli.config;
 import static io.kvorum.server.member.config.Settings.ADVERTISE_CLIENT_URLS;
 import static io.kvorum.server.member.config.Settings.SELF_SIGNED_CERT_VALIDITY;
 import static java.util.Map.entry;
+import static java.util.stream.Collectors.joining;
 
 import io.kvorum.cli.config.YamlReader.Mapping;
 import io.kvorum.cli.config.YamlReader.Node;
@@ -25,112 +26,33 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
+import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
-/// Reads an etcd configuration file in YAML or JSON. A key that etcd honors either takes effect or
-/// fails startup, and a key that etcd ignores is ignored with a warning.
+/// Reads an etcd configuration file in YAML or JSON. A known setting either takes effect or fails
+/// startup, even where etcd would ignore it because it is misplaced or misspelled (decision 33).
+/// Any other key is ignored with a warning.
 ///
-/// Keys are case-insensitive. Most are flag names, but some settings live in nested mappings and
-/// are ignored at the top level. Durations are integer nanoseconds.
+/// Keys are case-insensitive, and [FileKeys] says where each belongs. etcd's durations are integer
+/// nanoseconds, and Kvorum's own are written as in the flags.
 final class ConfigFile {
   private static final int MAX_BYTES = 1 << 20;
 
   /// Bounds the work and the warnings that aliases can multiply a small file into.
   private static final int MAX_VALUES = 10_000;
 
-  private static final String CLIENT = "client-transport-security";
-  private static final String PEER = "peer-transport-security";
-  private static final String DISCOVERY = "discovery-config.client";
-
-  /// The paths of the nested mappings.
-  private static final Set<String> SECTIONS =
-      Set.of(
-          CLIENT,
-          PEER,
-          "socket-options",
-          "discovery-config",
-          DISCOVERY,
-          DISCOVERY + ".secure",
-          DISCOVERY + ".auth");
-
-  /// The flag for each nested key.
-  private static final Map<String, String> NESTED_KEYS =
-      Map.ofEntries(
-          entry(CLIENT + ".cert-file", "cert-file"),
-          entry(CLIENT + ".key-file", "key-file"),
-          entry(CLIENT + ".client-cert-file", "client-cert-file"),
-          entry(CLIENT + ".client-key-file", "client-key-file"),
-          entry(CLIENT + ".client-cert-auth", "client-cert-auth"),
-          entry(CLIENT + ".trusted-ca-file", "trusted-ca-file"),
-          entry(CLIENT + ".auto-tls", "auto-tls"),
-          entry(CLIENT + ".allowed-cn", "client-cert-allowed-cn"),
-          entry(CLIENT + ".allowed-hostname", "client-cert-allowed-hostname"),
-          entry(CLIENT + ".crl-file", "client-crl-file"),
-          entry(PEER + ".cert-file", "peer-cert-file"),
-          entry(PEER + ".key-file", "peer-key-file"),
-          entry(PEER + ".client-cert-file", "peer-client-cert-file"),
-          entry(PEER + ".client-key-file", "peer-client-key-file"),
-          entry(PEER + ".client-cert-auth", "peer-client-cert-auth"),
-          entry(PEER + ".trusted-ca-file", "peer-trusted-ca-file"),
-          entry(PEER + ".auto-tls", "peer-auto-tls"),
-          entry(PEER + ".skip-client-san-verification", "peer-skip-client-san-verification"),
-          entry(PEER + ".crl-file", "peer-crl-file"),
-          entry(PEER + ".allowed-cn", "peer-cert-allowed-cn"),
-          entry(PEER + ".allowed-hostname", "peer-cert-allowed-hostname"),
-          entry("socket-options.reuse-port", "socket-reuse-port"),
-          entry("socket-options.reuse-address", "socket-reuse-address"),
-          entry("discovery-config.token", "discovery-token"),
-          entry(DISCOVERY + ".endpoints", "discovery-endpoints"),
-          entry(DISCOVERY + ".dial-timeout", "discovery-dial-timeout"),
-          entry(DISCOVERY + ".request-timeout", "discovery-request-timeout"),
-          entry(DISCOVERY + ".keepalive-time", "discovery-keepalive-time"),
-          entry(DISCOVERY + ".keepalive-timeout", "discovery-keepalive-timeout"),
-          entry(DISCOVERY + ".secure.cert", "discovery-cert"),
-          entry(DISCOVERY + ".secure.key", "discovery-key"),
-          entry(DISCOVERY + ".secure.cacert", "discovery-cacert"),
-          entry(DISCOVERY + ".secure.insecure-transport", "discovery-insecure-transport"),
-          entry(
-              DISCOVERY + ".secure.insecure-skip-tls-verify", "discovery-insecure-skip-tls-verify"),
-          entry(DISCOVERY + ".auth.username", "discovery-user"),
-          entry(DISCOVERY + ".auth.password", "discovery-password"));
-
-  /// Flags that etcd does not read from the file. Old sample files set some of them.
-  private static final Set<String> COMMAND_LINE_ONLY =
-      Set.of(
-          "config-file",
-          "version",
-          "discovery-fallback",
-          "raft-read-timeout",
-          "raft-write-timeout");
-
-  /// Keys that etcd honors and Kvorum does not. Most are the names of Go fields, which etcd's
-  /// parser exposes although they are not documented.
-  private static final Set<String> UNSUPPORTED_KEYS =
-      Set.of(
-          "listenpeerurls",
-          "listenclienturls",
-          "listenclienthttpurls",
-          "listenmetricsurls",
-          "advertisepeerurls",
-          "advertiseclienturls",
-          "clienttlsinfo",
-          "peertlsinfo",
-          "hostwhitelist",
-          "serverfeaturegate",
-          "grpc-additional-server-options",
-          DISCOVERY + ".secure.server-name",
-          DISCOVERY + ".auth.token");
-
   /// Besides URL lists, the flags for which an empty string in the file means the default.
   private static final Set<String> DEFAULT_IF_EMPTY =
       Set.of("cors", "host-whitelist", "initial-cluster-state");
 
+  private final YamlReader reader;
   private final List<Notice> notices;
   private final SettingValues values = new SettingValues(ProgramSettings.TABLE);
   private int valueCount;
 
-  private ConfigFile(List<Notice> notices) {
-
+  private ConfigFile(YamlReader reader, List<Notice> notices) {
+    this.reader = reader;
     this.notices = notices;
   }
 
@@ -141,20 +63,35 @@ final class ConfigFile {
       if (yaml.length > MAX_BYTES) {
         throw loadError(path, "file is larger than 1 MiB");
       }
-      return new ConfigFile(notices).read(new YamlReader(yaml));
+      return new ConfigFile(new YamlReader(yaml), notices).read();
+    } catch (MarkedYamlEngineException e) {
+      // The message quotes the file, which can have passwords.
+      String line = e.getProblemMark().map(it -> "line " + (it.getLine() + 1) + ": ").orElse("");
+      throw loadError(path, line + e.getProblem());
     } catch (IOException | YamlEngineException e) {
       throw loadError(path, ErrorMessages.of(e).lines().findFirst().orElse("unreadable"));
     }
   }
 
-  private SettingValues read(YamlReader reader) throws InvalidFlagException {
-    Node root = reader.readDocument();
+  private SettingValues read() throws InvalidFlagException {
+    List<Node> documents = reader.readDocuments();
+    Node root = documents.isEmpty() ? new Scalar("", true) : documents.getFirst();
     if (root instanceof Mapping mapping) {
       addAll("", mapping);
     } else if (!isNull(root)) {
       throw new YamlEngineException("the top-level element must be a mapping");
     }
-    if (reader.hasMoreContent()) {
+    for (Map.Entry<String, Mapping> replaced : reader.replacedMappings()) {
+      refuseSettingsIn(
+          replaced.getKey() + ".",
+          replaced.getValue(),
+          _ -> "is lost, because " + replaced.getKey() + " appears twice; merge the two");
+    }
+    List<Node> others = documents.stream().skip(1).filter(it -> !isBlank(it)).toList();
+    for (Node document : others) {
+      refuseSettingsIn("", document, _ -> "is not in the first document; remove the --- before it");
+    }
+    if (!others.isEmpty()) {
       notices.add(Notice.warn("ignoring all but the first document in the configuration file"));
     }
     // Unlike on the command line, these have defaults whatever else is set.
@@ -181,61 +118,101 @@ final class ConfigFile {
       // Go's case folding equates the long s with `s`. A dot in a key does not denote nesting.
       String key = entry.getKey().toLowerCase(Locale.ROOT).replace('\u017f', 's');
       if (key.contains(".")) {
-        warnIgnored(prefix + key, "unknown key");
+        ignoreUnknown(prefix, key, entry.getValue());
       } else if (!isNull(entry.getValue())) {
-        add(prefix + key, entry.getValue());
+        add(prefix, key, entry.getValue());
       }
     }
   }
 
-  private void add(String path, Node value) throws InvalidFlagException {
-    if (SECTIONS.contains(path)) {
+  private void add(String prefix, String key, Node value) throws InvalidFlagException {
+    String path = prefix + key;
+    Optional<Setting<?>> setting = FileKeys.settingAt(path);
+    Optional<String> reasonToIgnore = FileKeys.reasonToIgnore(path);
+    if (FileKeys.isSection(path)) {
       if (!(value instanceof Mapping mapping)) {
         throw invalid(path, "must be a mapping");
       }
       addAll(path + ".", mapping);
-    } else if (NESTED_KEYS.containsKey(path)) {
-      set(path, flag(NESTED_KEYS.get(path)), value);
-    } else if (UNSUPPORTED_KEYS.contains(path)) {
+    } else if (setting.isPresent()) {
+      set(path, setting.get(), value);
+    } else if (FileKeys.isUnsupported(path)) {
       if (!isEmpty(value)) {
         throw invalid(path, "is not supported");
       }
+    } else if (reasonToIgnore.isPresent()) {
+      refuseSettingsIn(path + ".", value, ConfigFile::describeMistake);
+      warnIgnored(path, reasonToIgnore.get());
     } else {
-      Optional<String> reason = reasonToIgnore(path);
-      if (reason.isPresent()) {
-        warnIgnored(path, reason.get());
-      } else {
-        set(path, flag(path), value);
+      ignoreUnknown(prefix, key, value);
+    }
+  }
+
+  private void ignoreUnknown(String prefix, String key, Node value) throws InvalidFlagException {
+    refuseSetting(prefix, key, value, ConfigFile::describeMistake);
+    warnIgnored(prefix + key, "unknown key");
+  }
+
+  /// Fails if an entry that takes no effect is a known setting with a value, or contains one.
+  ///
+  /// @param problem words the error, given the paths that the key can mean
+  private void refuseSetting(
+      String prefix, String key, Node value, Function<List<String>, String> problem)
+      throws InvalidFlagException {
+    if (isBlank(value)) {
+      return;
+    }
+    List<String> meant =
+        FileKeys.reasonToIgnore(key).isPresent() ? List.of() : FileKeys.findMeant(key);
+    if (!meant.isEmpty()) {
+      throw invalid(prefix + key, problem.apply(meant));
+    }
+    refuseSettingsIn(prefix + abbreviate(key) + ".", value, problem);
+  }
+
+  private void refuseSettingsIn(String prefix, Node node, Function<List<String>, String> problem)
+      throws InvalidFlagException {
+    if (reader.isAliased(node)) {
+      return; // a template, which takes effect where its alias is
+    }
+    switch (node) {
+      case Scalar _ -> {}
+      case Sequence(var items) -> {
+        count(items.size());
+        for (Node item : items) {
+          refuseSettingsIn(prefix, item, problem);
+        }
+      }
+      case Mapping(var entries) -> {
+        count(entries.size());
+        for (Map.Entry<String, Node> entry : entries.entrySet()) {
+          refuseSetting(prefix, entry.getKey(), entry.getValue(), problem);
+        }
       }
     }
   }
 
-  private Optional<String> reasonToIgnore(String key) {
-    Optional<Setting<?>> flag = ProgramSettings.TABLE.find(key);
-    if (flag.isEmpty()) {
-      return Optional.of("unknown key");
-    }
-    if (Settings.isRemovedFromEtcd(flag.get())) {
-      return Optional.of("obsolete key from earlier etcd releases");
-    }
-    if (COMMAND_LINE_ONLY.contains(key)) {
-      return Optional.of("only valid as a flag");
-    }
-    // etcd's file has no key for revocation lists, so both places are Kvorum's own.
-    if (Settings.isKvorumSpecific(flag.get()) || key.endsWith("-crl-file")) {
-      return Optional.empty();
-    }
-    return NESTED_KEYS.entrySet().stream()
-        .filter(nested -> nested.getValue().equals(key))
-        .map(nested -> "use " + nested.getKey())
-        .findAny();
+  private static String describeMistake(List<String> meant) {
+    return meant.stream()
+        .map(
+            path -> {
+              int dot = path.lastIndexOf('.');
+              return dot < 0
+                  ? path + " at the top level"
+                  : path.substring(dot + 1) + " under " + path.substring(0, dot);
+            })
+        .collect(joining(", or ", "is misplaced or misspelled; write ", ""));
+  }
+
+  private static String abbreviate(String key) {
+    return key.substring(0, Math.min(key.length(), 200));
   }
 
   private void warnIgnored(String path, String reason) {
     notices.add(
         Notice.warn(
             "ignoring key in the configuration file",
-            Notice.field("key", path.substring(0, Math.min(path.length(), 200))),
+            Notice.field("key", abbreviate(path)),
             Notice.field("reason", reason)));
   }
 
@@ -273,12 +250,23 @@ final class ConfigFile {
       case BOOL -> scalar.asBoolean().map(String::valueOf).orElse(scalar.text());
       case INT, UINT, UINT32 -> scalar.asInteger().map(BigInteger::toString).orElse(scalar.text());
       case DURATION ->
-          scalar
-              .asInteger()
-              .filter(nanos -> nanos.bitLength() < Long.SIZE)
-              .map(nanos -> GoDuration.format(Duration.ofNanos(nanos.longValue())))
-              .orElseThrow(() -> invalid(path, "durations must be given as integer nanoseconds"));
+          Settings.isKvorumSpecific(flag) ? withUnit(path, scalar) : fromNanos(path, scalar);
     };
+  }
+
+  private static String withUnit(String path, Scalar scalar) throws InvalidFlagException {
+    if (GoDuration.parse(scalar.text()).isEmpty()) {
+      throw invalid(path, "must be 0, or a duration with a unit, such as 30s or 48h");
+    }
+    return scalar.text();
+  }
+
+  private static String fromNanos(String path, Scalar scalar) throws InvalidFlagException {
+    return scalar
+        .asInteger()
+        .filter(nanos -> nanos.bitLength() < Long.SIZE)
+        .map(nanos -> GoDuration.format(Duration.ofNanos(nanos.longValue())))
+        .orElseThrow(() -> invalid(path, "etcd's durations must be given as integer nanoseconds"));
   }
 
   private List<String> toStrings(String path, Sequence sequence) throws InvalidFlagException {
@@ -305,12 +293,12 @@ final class ConfigFile {
     }
   }
 
-  private static Setting<?> flag(String name) {
-    return ProgramSettings.TABLE.find(name).orElseThrow();
-  }
-
   private static boolean isNull(Node node) {
     return node instanceof Scalar scalar && scalar.isNull();
+  }
+
+  private static boolean isBlank(Node node) {
+    return isNull(node) || isEmpty(node);
   }
 
   private static boolean isEmpty(Node node) {

@@ -10,11 +10,12 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /// Reads the environment: `ETCD_*` variables for etcd's flags, and `KVORUM_*` variables for
-/// Kvorum's own, so that a variable that means nothing to etcd cannot change or stop a member.
-/// Empty variables are treated as unset. Unrecognized ones only produce a warning, because
-/// deployments often set other variables with these prefixes.
+/// Kvorum's own. Empty variables are treated as unset. A misspelled one fails startup. Other
+/// unrecognized ones only produce a warning, because deployments often set variables with these
+/// prefixes, and Kubernetes adds some for a service named `etcd`.
 public final class Environment {
   private static final String ETCD_PREFIX = "ETCD_";
   private static final String KVORUM_PREFIX = "KVORUM_";
@@ -29,14 +30,24 @@ public final class Environment {
         && flagsByVariable().containsKey(variable);
   }
 
+  /// Returns the name of the variable for `flag`.
+  static String variableOf(Setting<?> flag) {
+    String name = flag.name().toUpperCase(Locale.ROOT).replace('-', '_');
+    if (!Settings.isKvorumSpecific(flag)) {
+      return ETCD_PREFIX + name;
+    }
+    return name.startsWith(KVORUM_PREFIX) ? name : KVORUM_PREFIX + name;
+  }
+
+  private static boolean hasVariable(Setting<?> flag) {
+    return !Settings.isRemovedFromEtcd(flag) && !flag.name().equals("version");
+  }
+
   private static Map<String, Setting<?>> flagsByVariable() {
     Map<String, Setting<?>> flags = new LinkedHashMap<>();
     for (Setting<?> flag : ProgramSettings.TABLE.all()) {
-      String name = flag.name().toUpperCase(Locale.ROOT).replace('-', '_');
-      if (Settings.isKvorumSpecific(flag)) {
-        flags.put(name.startsWith(KVORUM_PREFIX) ? name : KVORUM_PREFIX + name, flag);
-      } else if (!Settings.isRemovedFromEtcd(flag) && !flag.name().equals("version")) {
-        flags.put(ETCD_PREFIX + name, flag);
+      if (hasVariable(flag)) {
+        flags.put(variableOf(flag), flag);
       }
     }
     return flags;
@@ -70,11 +81,41 @@ public final class Environment {
               Notice.field("variable-name", variable),
               Notice.field("variable-value", flag.isSecret() ? "***" : value)));
     }
+    remaining.keySet().removeAll(LAUNCHER_VARIABLES);
+    refuseMisspelled(
+        remaining,
+        flag -> values.containsKey(flag.name()) || commandLineValues.containsKey(flag.name()));
     remaining.keySet().stream()
         .filter(name -> name.startsWith(ETCD_PREFIX) || name.startsWith(KVORUM_PREFIX))
-        .filter(name -> !LAUNCHER_VARIABLES.contains(name))
         .forEach(name -> notices.add(unrecognizedVariableWarning(name)));
     return values;
+  }
+
+  /// Fails if one of the `unknown` variables looks like that of a flag, or has the other prefix. It
+  /// is taken for a script's own variable if the flag is set anyway, or could not have that value.
+  private static void refuseMisspelled(Map<String, String> unknown, Predicate<Setting<?>> isSet)
+      throws InvalidFlagException {
+    Map<String, Setting<?>> flagsBySpelling = new LinkedHashMap<>();
+    for (Setting<?> flag : ProgramSettings.TABLE.all()) {
+      String name = variableOf(flag).split("_", 2)[1];
+      flagsBySpelling.put(ETCD_PREFIX + name, flag);
+      flagsBySpelling.put(KVORUM_PREFIX + name, flag);
+    }
+    Spelling spelling = new Spelling(flagsBySpelling.keySet());
+    for (Map.Entry<String, String> variable : unknown.entrySet()) {
+      String value = variable.getValue().strip();
+      Optional<Setting<?>> meant =
+          spelling
+              .findMeant(variable.getKey())
+              .<Setting<?>>map(flagsBySpelling::get)
+              .filter(flag -> hasVariable(flag) && !isSet.test(flag))
+              .filter(flag -> !value.isEmpty() && flag.checkSyntax(value).isEmpty());
+      if (meant.isPresent()) {
+        throw InvalidFlagException.invalid(
+            "the environment variable %s is misspelled; rename it to %s, or unset it"
+                .formatted(variable.getKey(), variableOf(meant.get())));
+      }
+    }
   }
 
   private static String validate(Setting<?> flag, String variable, String value)

@@ -25,7 +25,7 @@ final class ProgramSettings {
           TEXT,
           "",
           "Path to a YAML or JSON configuration file. If set, all other flags and environment"
-              + " variables are ignored.");
+              + " variables are ignored, and startup fails if that would drop one that protects data.");
   private static final Setting<Boolean> VERSION =
       define(MEMBER, "version", BOOL, "false", "Print the version and exit.");
   static final Setting<String> LOGGER =

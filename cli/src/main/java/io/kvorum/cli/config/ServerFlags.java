@@ -185,7 +185,10 @@ public final class ServerFlags {
             "loaded server configuration, other configuration command line flags and environment"
                 + " variables will be ignored if provided",
             Notice.field("path", file)));
-    return ConfigFile.read(SettingValues.toPath("config-file", file).orElseThrow(), notices);
+    SettingValues settings =
+        ConfigFile.read(SettingValues.toPath("config-file", file).orElseThrow(), notices);
+    IgnoredFlags.check(values, environment, settings);
+    return settings;
   }
 
   /// As in etcd, the program does not derive the advertised URLs from the listen URLs, except that

@@ -2,12 +2,15 @@ package io.kvorum.cli.config;
 
 import io.kvorum.server.member.config.Setting;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -17,17 +20,19 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.snakeyaml.engine.v2.api.LoadSettings;
+import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
 import org.snakeyaml.engine.v2.api.lowlevel.Parse;
 import org.snakeyaml.engine.v2.events.AliasEvent;
 import org.snakeyaml.engine.v2.events.Event;
 import org.snakeyaml.engine.v2.events.NodeEvent;
 import org.snakeyaml.engine.v2.events.ScalarEvent;
 import org.snakeyaml.engine.v2.events.SequenceStartEvent;
+import org.snakeyaml.engine.v2.exceptions.ReaderException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
 /// Builds a tree from YAML in the dialect of etcd's parser, which is close to YAML 1.1: `yes` and
 /// `off` are booleans, `010` is octal, the last of two equal keys wins, and a merge key (`<<`)
-/// overrides the keys before it. Only the first document is read.
+/// overrides the keys before it.
 final class YamlReader {
   private static final int MAX_DEPTH = 100;
 
@@ -85,41 +90,50 @@ final class YamlReader {
     }
   }
 
+  private final String text;
   private final Iterator<Event> events;
   private final Map<String, Node> anchors = new HashMap<>();
+  private final Set<Node> aliased = Collections.newSetFromMap(new IdentityHashMap<>());
+  private final List<Map.Entry<String, Mapping>> replacedMappings = new ArrayList<>();
   private int mergedKeys;
 
-  YamlReader(byte[] yaml) {
-    events =
-        new Parse(LoadSettings.builder().build())
-            .parseInputStream(new ByteArrayInputStream(yaml))
-            .iterator();
-  }
-
-  /// Returns the root of the first document, which is a null scalar if there is none.
-  ///
-  /// @throws YamlEngineException if the document is malformed
-  Node readDocument() {
-    while (events.hasNext()) {
-      if (events.next() instanceof NodeEvent root) {
-        return read(root, 0);
-      }
+  YamlReader(byte[] yaml) throws IOException {
+    // The library's reader knows the encoding, but would not say where a malformed byte is.
+    try (var reader = new YamlUnicodeReader(new ByteArrayInputStream(yaml))) {
+      int _ = reader.read(new char[0]);
+      text = new String(yaml, reader.getEncoding());
     }
-    return new Scalar("", true);
+    events = new Parse(LoadSettings.builder().build()).parseString(text).iterator();
   }
 
-  /// Returns whether there is any content after the document that has been read.
-  boolean hasMoreContent() {
+  /// Returns the root of each document.
+  ///
+  /// @throws YamlEngineException if one is malformed
+  List<Node> readDocuments() {
+    List<Node> documents = new ArrayList<>();
     try {
       while (events.hasNext()) {
-        if (events.next() instanceof ScalarEvent scalar && !scalar.getValue().isEmpty()) {
-          return true;
+        if (events.next() instanceof NodeEvent root) {
+          documents.add(read(root, 0));
         }
       }
-      return false;
-    } catch (YamlEngineException e) {
-      return true; // etcd does not parse this far, so it is not an error
+    } catch (ReaderException e) {
+      long line =
+          1 + text.chars().takeWhile(c -> c != e.getCodePoint()).filter(c -> c == '\n').count();
+      throw new YamlEngineException(
+          "line %d: the character U+%04X is not allowed".formatted(line, e.getCodePoint()), e);
     }
+    return List.copyOf(documents);
+  }
+
+  /// Returns whether an alias refers to `node`.
+  boolean isAliased(Node node) {
+    return aliased.contains(node);
+  }
+
+  /// Returns the mappings that were dropped because their key was repeated, with that key.
+  List<Map.Entry<String, Mapping>> replacedMappings() {
+    return List.copyOf(replacedMappings);
   }
 
   private Node read(NodeEvent event, int depth) {
@@ -131,6 +145,7 @@ final class YamlReader {
       if (target == null) {
         throw new YamlEngineException("unknown or recursive anchor: " + alias.getAlias());
       }
+      aliased.add(target);
       return target;
     }
     event.getAnchor().ifPresent(anchor -> anchors.remove(anchor.getValue()));
@@ -146,6 +161,10 @@ final class YamlReader {
   }
 
   private static Scalar toScalar(ScalarEvent event) {
+    if (event.getValue().indexOf('\uFFFD') >= 0) { // what decoding makes of a malformed byte
+      int line = event.getStartMark().orElseThrow().getLine() + 1;
+      throw new YamlEngineException("line " + line + ": the text is not valid UTF-8");
+    }
     String tag = event.getTag().orElse("");
     if (!tag.equals(TAG_PREFIX + "binary")) {
       return new Scalar(
@@ -169,6 +188,7 @@ final class YamlReader {
 
   private Mapping readMapping(int depth) {
     NavigableMap<String, Node> entries = new TreeMap<>();
+    Map<String, Node> written = new TreeMap<>(); // overriding a merged entry is deliberate
     while (events.next() instanceof NodeEvent keyEvent) {
       if (!(read(keyEvent, depth + 1) instanceof Scalar key)) {
         throw new YamlEngineException("a key must be a scalar");
@@ -178,6 +198,9 @@ final class YamlReader {
         merge(value, entries);
       } else {
         entries.put(key.text(), value);
+        if (written.put(key.text(), value) instanceof Mapping replaced) {
+          replacedMappings.add(Map.entry(key.text(), replaced));
+        }
       }
     }
     return new Mapping(entries);

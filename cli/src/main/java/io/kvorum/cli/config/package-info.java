@@ -4,7 +4,7 @@
 /// Start at [io.kvorum.cli.config.ServerFlags]. It parses the arguments with `GoFlagParser`, and
 /// merges in `Environment` or reads `ConfigFile`. The flags themselves are defined in
 /// [io.kvorum.server.member.config.Settings]. Decision record 2 explains why they are not parsed by
-/// a library.
+/// a library, and record 33 which mistakes stop the start.
 @NullMarked
 package io.kvorum.cli.config;
 

@@ -15,10 +15,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Checks what a member of the `kvorum` program publishes about its settings.
 class ComparedSettingsTest {
-  /// @param flags pairs of the form `name=value`, separated by spaces
+  private static final String TLS =
+      "cert-file=c key-file=k trusted-ca-file=ca listen-client-urls=unixs://c peer-cert-file=c"
+          + " peer-key-file=k peer-trusted-ca-file=ca listen-peer-urls=unixs://p";
+
+  /// @param flags pairs of the form `name=value`, separated by spaces. `TLS` stands for those that
+  ///   require certificates from clients and peers
   private static Map<String, String> published(String flags) {
     var values = new SettingValues(ProgramSettings.TABLE);
-    for (String flag : flags.split(" ", -1)) {
+    for (String flag : flags.replace("TLS", TLS).split(" ", -1)) {
       String[] parts = flag.split("=", 2);
       values.set(parts[0], parts[1]);
     }
@@ -40,9 +45,9 @@ class ComparedSettingsTest {
           cors=http://a,http://b                 | cors=http://b,http://a
           host-whitelist=a                       | host-whitelist=b
           listen-peer-urls=http://10.0.0.1:2380  | name=b
-          peer-auto-tls=true listen-peer-urls=http://127.0.0.2:1,http://[::1]:1,unix://a | peer-auto-tls=true listen-peer-urls=https://10.0.0.1:1
-          peer-cert-allowed-cn=b,c               | peer-cert-allowed-cn=a,c
-          trusted-ca-file=/a/ca.pem              | trusted-ca-file=/b/ca.pem
+          peer-auto-tls=true listen-peer-urls=http://127.0.0.2:1,http://[::1]:1,unix://a,unixs://b | peer-auto-tls=true listen-peer-urls=https://10.0.0.1:1
+          TLS peer-cert-allowed-cn=b,c           | TLS peer-cert-allowed-cn=a,c
+          TLS trusted-ca-file=/a/ca.pem          | TLS trusted-ca-file=/b/ca.pem
           auth-token=jwt,sign-method=RS256,pub-key=/a | auth-token=jwt,pub-key=/b,sign-method=RS256
           """)
   void valuesHaveTheSameEffectOrBelongToOneMember_published_areEqual(String one, String other) {
@@ -59,12 +64,12 @@ class ComparedSettingsTest {
           archive                   | archive=/a                      | name=b
           archive-recipients        | archive=/a archive-recipients=x | archive=/a archive-recipients=y
           auto-compaction-retention | auto-compaction-retention=8     | auto-compaction-retention=8 auto-compaction-mode=revision
-          listen-peer-urls          | peer-auto-tls=true listen-peer-urls=http://0.0.0.0:1 | peer-auto-tls=true listen-peer-urls=https://0.0.0.0:1
-          listen-client-http-urls   | auto-tls=true listen-client-http-urls=http://10.0.0.1:1 | auto-tls=true
-          listen-client-urls        | auto-tls=true advertise-client-urls=http://a:1 listen-client-urls=http://[::]:1 | auto-tls=true
+          listen-peer-urls          | peer-auto-tls=true listen-peer-urls=http://0.0.0.0:1,https://0.0.0.0:2 | peer-auto-tls=true listen-peer-urls=https://0.0.0.0:1
+          listen-client-http-urls   | TLS listen-client-http-urls=http://10.0.0.1:1 | TLS
+          listen-client-urls        | TLS listen-client-urls=http://[::]:1,https://[::]:1 | TLS
           undo-window               | undo-window=0                   | name=b
           host-whitelist            | host-whitelist=a                | host-whitelist=a,*
-          client-crl-file           | client-crl-file=/crl            | name=b
+          client-crl-file           | TLS client-crl-file=/crl        | TLS
           peer-skip-client-san-verification | experimental-peer-skip-client-san-verification=true | name=b
           """)
   void valuesHaveDifferentEffects_published_differInThatSetting(

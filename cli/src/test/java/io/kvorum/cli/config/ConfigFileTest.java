@@ -1,14 +1,25 @@
 package io.kvorum.cli.config;
 
 import static io.kvorum.cli.config.ParsedFlags.config;
+import static io.kvorum.cli.config.ParsedFlags.errorMessage;
+import static io.kvorum.cli.config.ParsedFlags.settings;
 import static io.kvorum.cli.config.ParsedFlags.warnings;
+import static io.kvorum.server.member.config.Settings.CLIENT_CERT_ALLOWED_CN;
+import static io.kvorum.server.member.config.Settings.CLIENT_CERT_ALLOWED_HOSTNAME;
 import static io.kvorum.server.member.config.Settings.FEATURE_GATES;
 import static io.kvorum.server.member.config.Settings.GRPC_KEEPALIVE_INTERVAL;
 import static io.kvorum.server.member.config.Settings.MAX_TXN_OPS;
+import static io.kvorum.server.member.config.Settings.PEER_CERT_ALLOWED_CN;
+import static io.kvorum.server.member.config.Settings.PEER_CRL_FILE;
 import static io.kvorum.server.member.config.Settings.SOCKET_REUSE_PORT;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.member.config.Setting;
+import io.kvorum.server.member.config.SettingValues;
+import io.kvorum.server.member.config.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +31,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests configuration file parsing (spec/operations.md §1.1).
@@ -27,8 +40,11 @@ class ConfigFileTest {
   @TempDir Path directory;
 
   private CommandLine parse(String yaml, String... extraArgs) throws IOException {
-    Path file = directory.resolve("member.yaml");
-    Files.writeString(file, yaml);
+    return parse(yaml.getBytes(UTF_8), extraArgs);
+  }
+
+  private CommandLine parse(byte[] yaml, String... extraArgs) throws IOException {
+    Path file = Files.write(directory.resolve("member.yaml"), yaml);
     List<String> arguments = new ArrayList<>(List.of(extraArgs));
     arguments.add("--config-file=" + file);
     return ServerFlags.parse(arguments, Map.of("ETCD_NAME", "from-env"), Optional::empty);
@@ -119,7 +135,7 @@ class ConfigFileTest {
     CommandLine parsed = parse("grpc-keepalive-timeout: 10m");
 
     assertThat(((CommandLine.Fail) parsed).reason().toString())
-        .contains("grpc-keepalive-timeout: durations must be given as integer nanoseconds");
+        .contains("grpc-keepalive-timeout: etcd's durations must be given as integer nanoseconds");
   }
 
   @Test
@@ -127,7 +143,7 @@ class ConfigFileTest {
     CommandLine parsed =
         parse("peer-transport-security:\n  allowed-cn: [a, b]\nclient-transport-security: {}\n");
 
-    assertThat(config(parsed).tls().peers().trust().allowedCommonNames()).containsExactly("a", "b");
+    assertThat(settings(parsed).get(PEER_CERT_ALLOWED_CN)).containsExactly("a", "b");
   }
 
   @ParameterizedTest
@@ -153,29 +169,28 @@ class ConfigFileTest {
         "client-transport-security:\n  allowed-cn:\t[a]\t# comment"
       })
   void clientCommonNameInAnyNotation_parsed_isEnforced(String yaml) throws Exception {
-    assertThat(config(parse(yaml)).tls().clients().trust().allowedCommonNames())
-        .containsExactly("a");
+    assertThat(settings(parse(yaml)).get(CLIENT_CERT_ALLOWED_CN)).containsExactly("a");
   }
 
   @Test
   void namesWithCommasOrEmpty_parsed_areKeptAsWritten() throws Exception {
-    MemberConfig config =
-        config(
+    SettingValues settings =
+        settings(
             parse(
                 """
                 peer-transport-security: {allowed-cn: ['Acme, Inc.']}
                 client-transport-security: {allowed-hostname: ['']}
                 """));
 
-    assertThat(config.tls().peers().trust().allowedCommonNames()).containsExactly("Acme, Inc.");
-    assertThat(config.tls().clients().trust().allowedHostnames()).containsExactly("");
+    assertThat(settings.get(PEER_CERT_ALLOWED_CN)).containsExactly("Acme, Inc.");
+    assertThat(settings.get(CLIENT_CERT_ALLOWED_HOSTNAME)).containsExactly("");
   }
 
   @Test
   void peerRevocationList_parsed_isEnforced() throws Exception {
     CommandLine parsed = parse("peer-transport-security: {crl-file: revoked.crl}");
 
-    assertThat(config(parsed).tls().peers().trust().toString()).contains("revoked.crl");
+    assertThat(settings(parsed).get(PEER_CRL_FILE)).contains(Path.of("revoked.crl"));
   }
 
   @ParameterizedTest
@@ -221,12 +236,11 @@ class ConfigFileTest {
         "debug: maybe",
         "config: /some/path",
         "discovery: https://discovery.example/1",
-        "discovery-token: t",
-        "cert-file: member.crt",
-        "peer-skip-client-san-verification: true",
+        "cert-file: ''",
+        "log-output: default",
         "raft-read-timeout: 5s",
         "experimental-watch-progress-notify-interval: 5s",
-        "auth: {username: u}"
+        "labels: {team: storage}"
       })
   void keyThatEtcdIgnores_parsed_isIgnoredWithWarning(String line) throws Exception {
     MemberConfig expected = config(parse("name: n1"));
@@ -246,7 +260,8 @@ class ConfigFileTest {
         "listen-client-urls: http://127.0.0.1:34000",
         "listen-peer-urls: ''",
         "initial-cluster-state: ''",
-        "{self-signed-cert-validity: 0, client-transport-security: {auto-tls: true}}"
+        "{self-signed-cert-validity: 0, listen-client-urls: 'https://localhost:2379',"
+            + " client-transport-security: {auto-tls: true}}"
       })
   void valueThatEtcdDefaultsInFilesOnly_parsed_isValid(String yaml) throws Exception {
     assertThat(config(parse(yaml)).identity().cluster())
@@ -381,6 +396,54 @@ class ConfigFileTest {
 
     assertThat(((CommandLine.Fail) parsed).reason().message())
         .isEqualTo("failed to load the configuration file");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+  void byteOrderMarkAndWindowsLineEndings_parsed_changeNothing(String charset) throws Exception {
+    CommandLine parsed = parse("\uFEFFname: zürich\r\ndata-dir: d\r\n".getBytes(charset));
+
+    assertThat(config(parsed)).isEqualTo(config(parse("name: zürich\ndata-dir: d")));
+  }
+
+  @Test
+  void commentInLatin1_parsed_changesNothing() throws Exception {
+    CommandLine parsed = parse("# Zürich\nname: n1 # café\n".getBytes(ISO_8859_1));
+
+    assertThat(config(parsed)).isEqualTo(config(parse("name: n1")));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'\treuse-port: true', TAB",
+    "'data-dir: /zürich', not valid UTF-8",
+    "'data-dir: a\u001bb', U+001B",
+    "'join-password: secret: b', mapping values are not allowed"
+  })
+  void malformedLine_parsed_isRejectedWithTheFileTheLineAndTheCause(String line, String cause)
+      throws Exception {
+    CommandLine parsed = parse(("name: n1\nsocket-options:\n" + line).getBytes(ISO_8859_1));
+
+    assertThat(((CommandLine.Fail) parsed).reason().toString())
+        .contains("member.yaml", "line 3: ", cause)
+        .doesNotContain("secret");
+  }
+
+  static List<Setting<?>> ownDurations() {
+    return ProgramSettings.TABLE.all().stream()
+        .filter(it -> Settings.isKvorumSpecific(it) && it.syntax() == Setting.Syntax.DURATION)
+        .toList();
+  }
+
+  @ParameterizedTest
+  @MethodSource("ownDurations")
+  void ownDuration_parsed_needsAUnit(Setting<?> setting) throws Exception {
+    String key = setting.name() + ": ";
+
+    assertThat(parse(key + "48")).isInstanceOf(CommandLine.Fail.class);
+    assertThat(errorMessage(parse(key + "48"))).contains(setting.name(), "with a unit");
+    assertThat(settings(parse(key + "48h")).get(setting)).isEqualTo(Duration.ofHours(48));
+    assertThat(settings(parse(key + "0")).isSet(setting)).isTrue();
   }
 
   @Test

@@ -98,7 +98,10 @@ class DiscoveryConfigParserTest {
                 "--discovery-insecure-skip-tls-verify",
                 "--discovery-user=u",
                 "--discovery-password=p",
-                "--trusted-ca-file=other")
+                "--cert-file=other",
+                "--key-file=other",
+                "--trusted-ca-file=other",
+                "--listen-client-http-urls=https://localhost:1")
             .identity()
             .discovery();
 
@@ -128,6 +131,7 @@ class DiscoveryConfigParserTest {
       String flags, String authorities, String certificate, boolean trustsAnyServer) {
     List<String> all = new ArrayList<>(List.of(flags.split(" ")));
     all.add("--join=https://a:1");
+    all.add("--listen-client-http-urls=https://localhost:1");
 
     MemberConfig.Discovery discovery = config(all.toArray(String[]::new)).identity().discovery();
 

@@ -9,6 +9,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.kvorum.server.member.config.ConfigException;
 import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.member.config.SettingValues;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,12 +35,21 @@ final class ParsedFlags {
     return MemberConfig.of(((CommandLine.Run) parsed).settings(), UnaryOperator.identity());
   }
 
+  /// Returns the settings before they are checked against each other.
+  static SettingValues settings(CommandLine parsed) {
+    assertThat(parsed).isInstanceOf(CommandLine.Run.class);
+    return ((CommandLine.Run) parsed).settings();
+  }
+
   static MemberConfig config(String... arguments) {
     return config(run(arguments));
   }
 
   static String errorMessage(Map<String, String> environment, String... arguments) {
-    CommandLine parsed = parse(environment, arguments);
+    return errorMessage(parse(environment, arguments));
+  }
+
+  static String errorMessage(CommandLine parsed) {
     if (!(parsed instanceof CommandLine.Fail fail)) {
       return String.valueOf(assertThrows(ConfigException.class, () -> config(parsed)).getMessage());
     }

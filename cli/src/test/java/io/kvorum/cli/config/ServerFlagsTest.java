@@ -276,7 +276,8 @@ class ServerFlagsTest {
                 "KVORUM_JAVA_OPTS", "-Xmx1g"),
             "--name=n1");
 
-    assertThat(config(parsed).tls().clients().trust().allowedCommonNames()).containsExactly("a");
+    assertThat(ParsedFlags.settings(parsed).get(Settings.CLIENT_CERT_ALLOWED_CN))
+        .containsExactly("a");
     assertThat(warnings((CommandLine.Run) parsed)).isEmpty();
   }
 
@@ -361,10 +362,17 @@ class ServerFlagsTest {
   }
 
   @Test
-  void certificatesWithHttpUrls_parsed_logEtcdWarnings() {
+  void certificatesWithMixedUrls_parsed_logEtcdWarnings() {
     List<String> warnings =
         loggedWarnings(
-            "--cert-file=c", "--key-file=k", "--peer-auto-tls", "--peer-client-cert-auth");
+            "--cert-file=c",
+            "--key-file=k",
+            "--peer-cert-file=c",
+            "--peer-key-file=k",
+            "--peer-client-cert-auth",
+            "--listen-client-urls=http://localhost:2379,https://localhost:2379",
+            "--advertise-client-urls=https://localhost:2379",
+            "--listen-peer-urls=http://localhost:2380,https://localhost:2390");
 
     assertThat(warnings)
         .contains(
@@ -374,6 +382,34 @@ class ServerFlagsTest {
                 + " [peer-url=\"http://localhost:2380\"]",
             "scheme is HTTP while --peer-client-cert-auth is enabled; ignoring client cert auth for"
                 + " this URL [peer-url=\"http://localhost:2380\"]");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--client-cert-auth, --listen-client-urls",
+    "--trusted-ca-file=ca, --listen-client-urls",
+    "--cert-file=c --key-file=k, --listen-client-urls",
+    "--auto-tls, --listen-client-urls",
+    "--client-crl-file=crl, --listen-client-urls",
+    "--client-cert-allowed-cn=a, --listen-client-urls",
+    "--client-cert-allowed-hostname=a, --listen-client-urls",
+    "--peer-client-cert-auth, --listen-peer-urls",
+    "--peer-trusted-ca-file=ca, --listen-peer-urls",
+    "--peer-cert-file=c --peer-key-file=k, --listen-peer-urls",
+    "--peer-auto-tls, --listen-peer-urls",
+    "--peer-crl-file=crl, --listen-peer-urls",
+    "--peer-cert-allowed-cn=a, --listen-peer-urls",
+    "--peer-cert-allowed-hostname=a, --listen-peer-urls",
+    "--trusted-ca-file=ca --auto-tls --listen-client-http-urls=unixs://a, --auto-tls accepts any",
+    "--peer-client-cert-auth --peer-auto-tls --listen-peer-urls=unixs://a, --peer-auto-tls accepts",
+    "--client-crl-file=crl --auto-tls --listen-client-http-urls=unixs://a, set --trusted-ca-file",
+    "--peer-cert-allowed-cn=a --peer-cert-file=c --peer-key-file=k --listen-peer-urls=unixs://a,"
+        + " set --peer-trusted-ca-file"
+  })
+  void protectionThatNoListenerEnforces_parsed_failsStartup(String flags, String reason) {
+    assertThat(errorMessage(Map.of(), flags.split(" ")))
+        .startsWith(flags.split("[= ]", 2)[0] + " would protect nothing")
+        .contains(reason);
   }
 
   @Test

@@ -74,10 +74,7 @@ class ClientCertAuthIT {
   /// Starts a member that trusts the CA.
   private void start() throws Exception {
     TlsConfig.KeyPair server = ca.issue("server", "127.0.0.1");
-    start(TlsFlags.of(server.certificate(), server.key()).withTrustedCa(ca.certificate()));
-  }
-
-  private void start(TlsFlags tls) throws Exception {
+    TlsFlags tls = TlsFlags.of(server.certificate(), server.key()).withTrustedCa(ca.certificate());
     member =
         embedded
             .builder(List.of(embedded))
@@ -255,13 +252,5 @@ class ClientCertAuthIT {
       assertThat(putError(bob, "b")).isEqualTo("etcdserver: permission denied");
       assertThat(putError(json, "a")).isEqualTo("etcdserver: user name is empty");
     }
-  }
-
-  /// With `--auto-tls`, a member accepts any certificate, including self-signed ones.
-  @Test
-  void unverifiedCertificate_namedRoot_isAnonymous() throws Exception {
-    start(TlsFlags.selfSigned());
-
-    assertThat(putError(connect("root"), "a")).isEqualTo("etcdserver: user name is empty");
   }
 }

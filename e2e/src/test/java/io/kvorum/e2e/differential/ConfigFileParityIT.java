@@ -30,7 +30,6 @@ class ConfigFileParityIT {
           "debug: maybe",
           "config: /some/path",
           "discovery: https://discovery.example/1",
-          "cert-file: missing.crt",
           "raft-read-timeout: 5s",
           "experimental-watch-progress-notify-interval: 5s",
           "initial-cluster-state: ''",

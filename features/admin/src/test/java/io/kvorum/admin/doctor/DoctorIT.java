@@ -317,6 +317,8 @@ class DoctorIT {
                 .features(FEATURES)
                 .set("listen-client-urls", exposed + ",https://127.0.0.1:" + loopbackPort())
                 .set("advertise-client-urls", "http://127.0.0.1:" + member.clientPort())
+                .set("listen-peer-urls", member.peerUrl() + ",https://127.0.0.1:" + loopbackPort())
+                .set("initial-advertise-peer-urls", member.peerUrl())
                 .setAll(expiringIn(ca, "client", Duration.ofHours(84)).forClients())
                 .setAll(expiringIn(ca, "peer", Duration.ofHours(-60)).forPeers())
                 .set("auto-compaction-retention", "1h")

@@ -146,6 +146,11 @@ public record Setting<T>(
     if (policy instanceof Policy.Ignored && help.isEmpty()) {
       return Optional.empty(); // an obsolete name, which old command lines use with any value
     }
+    if (value.indexOf('\r') >= 0) { // the value is left out, because it could be a password
+      return Optional.of(
+          "the value for flag -%s has a carriage return; save the file that sets it with Unix line endings"
+              .formatted(name));
+    }
     Optional<String> reason = syntax().validate(value);
     if (reason.isEmpty() && !type.choices().isEmpty() && !type.choices().contains(value)) {
       reason = Optional.of("invalid value \"" + value + "\"");

@@ -151,8 +151,14 @@ public final class SettingValues {
 
   /// Converts `text`, which comes from the setting `name`, to a path, unless it is empty.
   ///
-  /// @throws ConfigException if it has characters that the locale's encoding lacks
+  /// @throws ConfigException if it has characters that the locale's encoding lacks, or begins or
+  ///   ends with white space, which would silently name another file
   public static Optional<Path> toPath(String name, String text) {
+    ConfigException.check(
+        text.equals(text.strip()),
+        "--%s must not begin or end with white space (set to \"%s\")",
+        name,
+        text);
     try {
       return text.isEmpty() ? Optional.empty() : Optional.of(Path.of(text));
     } catch (InvalidPathException e) {

@@ -56,7 +56,7 @@ public final class Settings {
   public static final Setting<String> NAME =
       MEMBER.add(
           "name",
-          TEXT,
+          TEXT.check(name -> name.equals(name.strip()), "must not begin or end with white space"),
           "default",
           NOT_COMPARED,
           "Human-readable name for this member. Using the default logs a warning.");

@@ -11,6 +11,8 @@ import static io.kvorum.server.member.config.Settings.CLIENT_CERT_FILE;
 import static io.kvorum.server.member.config.Settings.CLIENT_CRL_FILE;
 import static io.kvorum.server.member.config.Settings.CLIENT_KEY_FILE;
 import static io.kvorum.server.member.config.Settings.KEY_FILE;
+import static io.kvorum.server.member.config.Settings.LISTEN_CLIENT_URLS;
+import static io.kvorum.server.member.config.Settings.LISTEN_PEER_URLS;
 import static io.kvorum.server.member.config.Settings.PEER_AUTO_TLS;
 import static io.kvorum.server.member.config.Settings.PEER_CERT_ALLOWED_CN;
 import static io.kvorum.server.member.config.Settings.PEER_CERT_ALLOWED_HOSTNAME;
@@ -33,6 +35,7 @@ import io.kvorum.server.member.config.MemberConfig.TlsConfig;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +43,32 @@ import org.slf4j.LoggerFactory;
 /// Combines the TLS settings for clients and for peers.
 record TlsResolver(SettingValues settings) {
   private static final Logger log = LoggerFactory.getLogger(TlsResolver.class);
+
+  private static final Protections CLIENT_PROTECTIONS =
+      new Protections(
+          "",
+          LISTEN_CLIENT_URLS,
+          List.of(CERT_FILE, AUTO_TLS),
+          List.of(CLIENT_CERT_AUTH, TRUSTED_CA_FILE),
+          List.of(CLIENT_CRL_FILE, CLIENT_CERT_ALLOWED_CN, CLIENT_CERT_ALLOWED_HOSTNAME));
+  private static final Protections PEER_PROTECTIONS =
+      new Protections(
+          "peer-",
+          LISTEN_PEER_URLS,
+          List.of(PEER_CERT_FILE, PEER_AUTO_TLS),
+          List.of(PEER_CLIENT_CERT_AUTH, PEER_TRUSTED_CA_FILE),
+          List.of(PEER_CRL_FILE, PEER_CERT_ALLOWED_CN, PEER_CERT_ALLOWED_HOSTNAME));
+
+  /// The flags that protect one kind of listener.
+  ///
+  /// @param verification the flags that require a trusted certificate from the other side
+  /// @param restrictions the flags that reject some of those certificates
+  private record Protections(
+      String prefix,
+      Setting<?> urls,
+      List<Setting<?>> encryption,
+      List<Setting<?>> verification,
+      List<Setting<?>> restrictions) {}
 
   MemberConfig.TlsSettings resolve(Listeners listeners, Path dataDir) {
     List<ListenUrl> clientUrls =
@@ -59,7 +88,46 @@ record TlsResolver(SettingValues settings) {
         clients.serverCertificate().isPresent() || !listeners.hasClientTls(),
         "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url");
     checkEndpoint(peers, listeners.peerUrls(), /* isPeer= */ true);
+    checkEnforced(CLIENT_PROTECTIONS, clients, listeners.hasClientTls());
+    checkEnforced(
+        PEER_PROTECTIONS,
+        peers,
+        listeners.peerUrls().stream().anyMatch(url -> url.scheme().usesTls()));
     return new MemberConfig.TlsSettings(clients, peers);
+  }
+
+  /// Rejects a protection that no listener would enforce (decision 33).
+  private void checkEnforced(Protections flags, TlsConfig tls, boolean hasTlsListener) {
+    String verification = given(flags.verification());
+    String restrictions = given(flags.restrictions());
+    for (String given : List.of(verification, restrictions, given(flags.encryption()))) {
+      check(
+          given.isEmpty() || hasTlsListener,
+          "%s would protect nothing, because no URL in --%s uses TLS; use https there, or remove"
+              + " the TLS settings",
+          given,
+          flags.urls().name());
+    }
+    check(
+        verification.isEmpty() || tls.selfSigned().isEmpty(),
+        "%s would protect nothing, because --%sauto-tls accepts any certificate; use"
+            + " --%2$scert-file and --%2$skey-file instead",
+        verification,
+        flags.prefix());
+    check(
+        restrictions.isEmpty() || tls.trust().requireClientCert(),
+        "%s would protect nothing, because no certificate is required; set --%strusted-ca-file",
+        restrictions,
+        flags.prefix());
+  }
+
+  /// Lists those of `flags` that differ from their defaults.
+  private String given(List<Setting<?>> flags) {
+    SettingValues defaults = new SettingValues(settings.table());
+    return flags.stream()
+        .filter(flag -> !settings.get(flag).equals(defaults.get(flag)))
+        .map(flag -> "--" + flag.name())
+        .collect(Collectors.joining(" and "));
   }
 
   private TlsConfig forClients(TlsConfig.Protocols protocols) {

@@ -78,7 +78,10 @@ class UnresponsivePeerIT {
     EmbeddedMember joiner = EmbeddedMember.in(directory, "joiner");
     TlsConfig tls =
         EmbeddedMember.resolve(
-                joiner.builder(List.of(joiner)).setAll(TlsFlags.selfSigned().forPeers()))
+                joiner
+                    .builder(List.of(joiner))
+                    .set("listen-peer-urls", "https://127.0.0.1:" + joiner.peerPort())
+                    .setAll(TlsFlags.selfSigned().forPeers()))
             .tls()
             .peers();
     try (ExecutorService executor = Executors.newCachedThreadPool();

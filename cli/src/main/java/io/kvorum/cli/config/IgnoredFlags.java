@@ -1,0 +1,60 @@
+package io.kvorum.cli.config;
+
+import io.kvorum.server.member.config.Setting;
+import io.kvorum.server.member.config.SettingValues;
+import io.kvorum.server.member.config.Settings;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/// Checks the flags and variables that a configuration file overrides. As in etcd, they are all
+/// ignored, and some images always export a few. One that protects data must not be lost that way.
+final class IgnoredFlags {
+  private IgnoredFlags() {}
+
+  /// Fails unless `file` repeats each flag and variable that protects data.
+  static void check(Map<String, String> flags, Map<String, String> environment, SettingValues file)
+      throws InvalidFlagException {
+    List<String> lost = new ArrayList<>();
+    for (Setting<?> setting : ProgramSettings.TABLE.all()) {
+      if (!protectsData(setting)) {
+        continue;
+      }
+      if (isLost(setting, flags.getOrDefault(setting.name(), ""), file)) {
+        lost.add("--" + setting.name());
+      }
+      String variable = Environment.variableOf(setting);
+      // Images and unit files export a data directory as a default, which the file can override.
+      boolean isOverridden =
+          setting.equals(Settings.DATA_DIR) && file.get(Settings.DATA_DIR).isPresent();
+      if (!isOverridden && isLost(setting, environment.getOrDefault(variable, ""), file)) {
+        lost.add(variable);
+      }
+    }
+    if (!lost.isEmpty()) {
+      throw InvalidFlagException.invalid(
+          ("%s would be ignored, because a configuration file replaces all flags and environment"
+                  + " variables; put the same value in the file, or remove it outside the file")
+              .formatted(String.join(", ", lost)));
+    }
+  }
+
+  /// The flags that begin with `kvorum-` only tune the process, and a wrapper script may add them.
+  private static boolean protectsData(Setting<?> setting) {
+    return setting.equals(Settings.DATA_DIR)
+        || setting.equals(Settings.WAL_DIR)
+        || setting.section().equals(Settings.CERT_FILE.section())
+        || (Settings.isKvorumSpecific(setting) && !setting.name().startsWith("kvorum-"));
+  }
+
+  /// Returns whether `text` asks for something other than the default and the file's value.
+  private static boolean isLost(Setting<?> setting, String text, SettingValues file) {
+    if (text.isEmpty()) {
+      return false;
+    }
+    SettingValues outside = new SettingValues(ProgramSettings.TABLE);
+    Object defaultValue = outside.get(setting);
+    Object value = outside.set(setting.name(), text).get(setting);
+    return !value.equals(defaultValue) && !value.equals(file.get(setting));
+  }
+}
