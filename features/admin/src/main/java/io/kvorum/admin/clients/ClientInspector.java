@@ -91,7 +91,10 @@ public final class ClientInspector {
             "Clients",
             ClientsRequest.parser(),
             MemberClients.parser(),
-            request -> reporter.report(CONNECTIONS.resolve(request.getLimit())));
+            request ->
+                reporter.report(
+                    Integer.toUnsignedLong(request.getOffset()),
+                    CONNECTIONS.resolve(request.getLimit())));
     this.disconnect =
         broadcaster.register(
             "Disconnect",
@@ -122,7 +125,11 @@ public final class ClientInspector {
       return;
     }
     respond(
-        clients.callAll(ClientsRequest.newBuilder().setLimit(request.getLimit()).build()),
+        clients.callAll(
+            ClientsRequest.newBuilder()
+                .setLimit(request.getLimit())
+                .setOffset(request.getOffset())
+                .build()),
         reply,
         reports -> {
           ClientsResponse.Builder response = ClientsResponse.newBuilder().setHeader(header());

@@ -65,12 +65,14 @@ final class ConnectionReporter {
   }
 
   /// Describes the connections with the most traffic, as many as fit in a peer message.
-  CompletableFuture<MemberClients> report(int limit) {
-    return CompletableFuture.completedFuture(limit)
-        .thenComposeAsync(this::describeBusiest, executor);
+  ///
+  /// @param offset how many of the busiest to skip
+  CompletableFuture<MemberClients> report(long offset, int limit) {
+    return CompletableFuture.supplyAsync(() -> describeBusiest(offset, limit), executor)
+        .thenCompose(report -> report);
   }
 
-  private CompletableFuture<MemberClients> describeBusiest(int limit) {
+  private CompletableFuture<MemberClients> describeBusiest(long offset, int limit) {
     List<ConnectionAccount> open = connections.get();
     Map<ConnectionAccount, List<WatchStream>> streams = watchStreams.get();
     List<CompletableFuture<Connection>> descriptions =
@@ -78,6 +80,7 @@ final class ConnectionReporter {
             // The totals are copied, because they must not change during the sort.
             .map(connection -> Map.entry(connection, connection.activity().totalBytes()))
             .sorted(Map.Entry.comparingByValue(Comparator.reverseOrder()))
+            .skip(offset)
             .limit(limit)
             .map(Map.Entry::getKey)
             .map(

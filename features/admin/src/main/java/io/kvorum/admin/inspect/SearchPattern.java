@@ -3,7 +3,6 @@ package io.kvorum.admin.inspect;
 import com.google.re2j.Matcher;
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.proto.admin.Excerpt;
 import io.kvorum.proto.admin.SearchRequest;
@@ -35,9 +34,9 @@ final class SearchPattern {
   /// table of a Unicode class, such as `\pL`, for each use.
   private static final long CLASS_BYTES = 2 << 10;
 
-  /// The time for matching one key or value, after which the call fails. A step cannot end in the
+  /// The time for matching one key or value, after which it is given up. A step cannot end in the
   /// middle of a value, so this bounds how long it occupies a thread of the bulk pool. A much
-  /// shorter time would fail ordinary searches of large values on a busy machine.
+  /// shorter time would spoil ordinary searches of large values on a busy machine.
   private static final Duration MAX_MATCH_TIME = Duration.ofSeconds(1);
 
   private static final int CHARS_PER_CLOCK_READ = 1024;
@@ -86,7 +85,7 @@ final class SearchPattern {
 
   /// Returns the first match, with some of the text on the same line.
   ///
-  /// @throws StatusRuntimeException if matching takes too long
+  /// @throws MatchTimeoutException if matching takes too long
   Optional<Excerpt> find(String text) {
     Matcher matcher = pattern.matcher(new TimedText(text));
     return matcher.find()
@@ -124,6 +123,11 @@ final class SearchPattern {
     return new String(chars);
   }
 
+  /// Matching one text has taken too long. The pattern can still be used for others.
+  static final class MatchTimeoutException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+  }
+
   /// Text that stops a match by throwing, because RE2/J cannot be interrupted in any other way.
   private final class TimedText implements CharSequence {
     private final String text;
@@ -138,11 +142,7 @@ final class SearchPattern {
     public char charAt(int index) {
       if (++reads % CHARS_PER_CLOCK_READ == 0
           && nanoClock.getAsLong() - startNanos > MAX_MATCH_TIME.toNanos()) {
-        throw Status.FAILED_PRECONDITION
-            .withDescription(
-                "kvorum: matching one key or value took too long; simplify the pattern, or search"
-                    + " a prefix with smaller values")
-            .asRuntimeException();
+        throw new MatchTimeoutException();
       }
       return text.charAt(index);
     }

@@ -1,5 +1,8 @@
 package io.kvorum.admin.inspect;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.TextFormat;
+import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.StoredVersion;
 import io.kvorum.proto.admin.Excerpt;
@@ -29,6 +32,9 @@ final class SearchScan implements StoreScan<SearchResponse> {
   /// share its heap.
   private static final Semaphore LARGE_VALUE_PERMITS =
       new Semaphore(Math.clamp(Runtime.getRuntime().maxMemory() / (128 << 20), 1, 1024), true);
+
+  /// An error quotes at most this much of a key, because it must fit in the response's trailers.
+  private static final int MAX_NAMED_KEY_BYTES = 256;
 
   private final SearchRequest request;
   private final KeyRange range;
@@ -101,15 +107,33 @@ final class SearchScan implements StoreScan<SearchResponse> {
   private Optional<SearchMatch> match(SearchPattern compiled, StoredVersion version) {
     SearchMatch.Builder match =
         SearchMatch.newBuilder().setKey(version.key()).setModRevision(version.modRevision());
-    if (request.getScope() != Scope.VALUES_ONLY) {
-      match.setKeyMatches(compiled.find(version.key().toStringUtf8()).isPresent());
+    try {
+      if (request.getScope() != Scope.VALUES_ONLY) {
+        match.setKeyMatches(compiled.find(version.key().toStringUtf8()).isPresent());
+      }
+      if (request.getScope() != Scope.KEYS_ONLY) {
+        findInValue(compiled, version).ifPresent(match::setExcerpt);
+      }
+    } catch (SearchPattern.MatchTimeoutException e) {
+      // A client that does not know `timed_out` would take the key for a match.
+      if (!request.getSkipSlow()) {
+        throw tooSlow(version.key()).withCause(e).asRuntimeException();
+      }
+      match.setTimedOut(true);
     }
-    if (request.getScope() != Scope.KEYS_ONLY) {
-      findInValue(compiled, version).ifPresent(match::setExcerpt);
-    }
-    return match.getKeyMatches() || match.hasExcerpt()
+    return match.getKeyMatches() || match.hasExcerpt() || match.getTimedOut()
         ? Optional.of(match.build())
         : Optional.empty();
+  }
+
+  private static Status tooSlow(ByteString key) {
+    String name =
+        key.size() <= MAX_NAMED_KEY_BYTES
+            ? TextFormat.escapeBytes(key)
+            : TextFormat.escapeBytes(key.substring(0, MAX_NAMED_KEY_BYTES)) + "...";
+    return Status.FAILED_PRECONDITION.withDescription(
+        "kvorum: matching one key or value took too long; simplify the pattern, or search a prefix without the key \"%s\""
+            .formatted(name));
   }
 
   private Optional<Excerpt> findInValue(SearchPattern compiled, StoredVersion version) {

@@ -32,7 +32,7 @@ class ConnectionReporterTest {
 
   @Test
   void manyConnections_reported_busiestAreListed() {
-    MemberClients report = reporter.report(3).join();
+    MemberClients report = reporter.report(0, 3).join();
 
     assertThat(report.getConnectionCount()).isEqualTo(CONNECTIONS);
     assertThat(report.getConnectionsList())
@@ -41,8 +41,18 @@ class ConnectionReporterTest {
   }
 
   @Test
+  void manyConnections_reportedWithOffset_busiestAreSkipped() {
+    MemberClients report = reporter.report(CONNECTIONS - 2, 3).join();
+
+    assertThat(report.getConnectionCount()).isEqualTo(CONNECTIONS);
+    assertThat(report.getConnectionsList())
+        .extracting(Connection::getId)
+        .containsExactly(1_000_002L, 1_000_001L);
+  }
+
+  @Test
   void longNames_reported_responseFitsInPeerMessage() {
-    MemberClients report = reporter.report(1_000).join();
+    MemberClients report = reporter.report(0, 1_000).join();
 
     assertThat(report.getConnections(0).getPrincipal()).hasSize(128);
     assertThat(report.getSerializedSize())

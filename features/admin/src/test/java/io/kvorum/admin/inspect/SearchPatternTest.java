@@ -129,7 +129,7 @@ class SearchPatternTest {
 
       assertThat(pattern.find("a".repeat(1_000))).isEmpty();
       assertThatThrownBy(() -> pattern.find("a".repeat(100_000)))
-          .hasMessageStartingWith("FAILED_PRECONDITION");
+          .isInstanceOf(SearchPattern.MatchTimeoutException.class);
     }
   }
 }
