@@ -110,3 +110,33 @@ test("without a quorum, a password opens the overview, and becomes a token once 
   const { name } = (await page.waitForRequest(/doctor/)).postDataJSON();
   expect(name).toBeUndefined();
 });
+
+test("signing out also ends the session in a duplicated tab, even one that is on another page", async ({
+  page,
+  context,
+  ui,
+}) => {
+  await ui.open("access", { user: "root" });
+  /** A window that a page opens starts with a copy of its session storage. */
+  async function duplicate() {
+    const [tab] = await Promise.all([
+      context.waitForEvent("page"),
+      page.evaluate(() => void open(location.href)),
+    ]);
+    await expect(tab.getByRole("table", { name: "Users" })).toBeVisible();
+    return tab;
+  }
+  const [polling, away] = [await duplicate(), await duplicate()];
+  await away.goto(new URL("/version", page.url()).href);
+
+  await page.getByRole("button", { name: "Sign out" }).click();
+
+  await expect(polling.getByText("You signed out in another tab.")).toBeVisible();
+  await away.goto(page.url());
+  await expect(away.getByLabel("User name")).toBeVisible();
+  expect([await sessionStorageOf(polling), await sessionStorageOf(away)]).toEqual(["{}", "{}"]);
+  await ui.signIn("root");
+  await expect(page.getByRole("table", { name: "Users" })).toBeVisible();
+  await page.reload();
+  await expect(page.getByRole("table", { name: "Users" })).toBeVisible();
+});

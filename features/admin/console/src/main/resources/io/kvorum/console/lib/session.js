@@ -21,6 +21,14 @@ import { Store } from "./store.js";
  */
 
 const STORAGE_KEY = "kvorum.session";
+
+/**
+ * A duplicated or restored tab has a copy of the token, and the cluster cannot revoke one. Signing
+ * out therefore changes this item in the local storage, which all tabs share, and a stored session
+ * counts only while the item has the value that it had at the start of that session.
+ */
+const SIGN_OUT_KEY = "kvorum.signed-out";
+
 const QUORUM_TIMEOUT_MILLIS = 5000;
 
 export const session = new Store(/** @type {Session} */ ({ state: "starting" }));
@@ -32,16 +40,26 @@ export const session = new Store(/** @type {Session} */ ({ state: "starting" }))
  */
 let pendingLogin;
 
+/**
+ * The value of `SIGN_OUT_KEY` at the start of the session.
+ *
+ * @type {string | null}
+ */
+let latestSignOut = null;
+
 /** Resumes the tab's session, or finds out whether it needs one. */
 export async function startSession() {
   rejection.subscribe((error) => endRejectedSession(error?.message));
   addEventListener("hashchange", adoptProxyToken);
+  addEventListener("storage", followSignOut);
+  addEventListener("pageshow", followSignOut); // A page in the back-forward cache gets no events.
   if (await adoptProxyToken()) {
     return;
   }
   const stored = JSON.parse(sessionStorage.getItem(STORAGE_KEY) ?? "null");
   if (stored) {
-    enter(stored.session, stored.token);
+    enter(stored.session, stored.token, stored.latestSignOut);
+    followSignOut();
     return;
   }
   try {
@@ -72,8 +90,16 @@ export async function signIn(name, password) {
   }
 }
 
+/** Signs out in all tabs. */
 export function signOut() {
   enter({ state: "signed-out" });
+  localStorage.setItem(SIGN_OUT_KEY, String(Math.random()));
+}
+
+function followSignOut() {
+  if (session.value.user && latestSignOut !== localStorage.getItem(SIGN_OUT_KEY)) {
+    enter({ state: "signed-out", reason: "You signed out in another tab." });
+  }
 }
 
 /** Returns the request for Doctor, which accepts a password in place of a token. */
@@ -141,11 +167,15 @@ function endRejectedSession(message) {
 }
 
 /** @param {Session} next */
-function enter(next, nextToken = "") {
+function enter(next, nextToken = "", signOutAtStart = localStorage.getItem(SIGN_OUT_KEY)) {
+  latestSignOut = signOutAtStart;
   pendingLogin = undefined;
   token.set(nextToken);
   if (nextToken) {
-    sessionStorage.setItem(STORAGE_KEY, JSON.stringify({ session: next, token: nextToken }));
+    sessionStorage.setItem(
+      STORAGE_KEY,
+      JSON.stringify({ session: next, token: nextToken, latestSignOut }),
+    );
   } else {
     sessionStorage.removeItem(STORAGE_KEY);
   }
