@@ -63,3 +63,24 @@ test("a user with one prefix sees only that role, and no request is denied", asy
   await ui.goTo("Overview");
   await expect(page.getByRole("region", { name: "Verdict" })).toContainText("It can tolerate");
 });
+
+test("more users, roles, and permissions than are shown at first lead to the rest", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const prefixes = Array.from({ length: 52 }, (_, i) => [`/${i}/`, "READ"]);
+  await cluster.addUser("a", Object.fromEntries(prefixes));
+  for (let i = 10; i < 62; i++) await cluster.addUser(`user${i}`, {});
+  await ui.open("access");
+
+  for (const name of ["Users", "Roles"]) {
+    const card = page.getByRole("region", { name });
+    await expect(card).toContainText(`50 of 53 ${name.toLowerCase()}`);
+    await card.getByRole("button", { name: "Show more" }).last().click();
+    await expect(card.locator("tbody tr")).toHaveCount(53);
+  }
+  const role = page.getByRole("table", { name: "Roles" }).getByRole("row", { name: "a-role" });
+  await role.getByRole("button", { name: "Show more" }).click();
+  await expect(role.getByRole("link")).toHaveCount(52);
+});

@@ -88,11 +88,18 @@ test("the tail marks what it skipped or lost to a purge, and keeps few rows", as
     "left the history",
     "burst/first",
   ]);
+  await expect(changes(page).getByRole("link", { name: "Show them" })).toHaveAttribute(
+    "href",
+    /until=\d+$/,
+  );
   for (const round of ["a", "b", "c"]) {
     await putEach(cluster, 50, (i) => `burst/${round}${i}`);
     await expect(changes(page).first()).toContainText(`burst/${round}49`);
   }
   await expect(changes(page)).toHaveCount(200);
+  await page.getByRole("link", { name: "Older changes" }).click();
+  await expect(changes(page)).toHaveCount(10);
+  await expect(changes(page).first()).toContainText("burst/9");
 });
 
 test("a user with one prefix sees only its changes, and no rankings", async ({
@@ -131,7 +138,7 @@ test("a revision is one row however many keys it has, and rows can be filtered",
   await ui.open("activity?prefix=group/", { user: "root" });
 
   await expect(changes(page)).toHaveText([
-    /Deleted250\+ keys under group\/many\//,
+    /Deleted300 keys under group\/many\//,
     /Created44 keys/,
     /Created128 keys/,
     /Created128 keys/,
@@ -209,4 +216,143 @@ test("undoing the deletion of a namespace brings it back as it was before that b
   expect(String(await cluster.get("/registry/pods/shop/a"))).toBe("a");
   expect(String(await cluster.get("/registry/pods/web/b"))).toBe("b");
   expect(await cluster.get("/registry/secrets/shop/old")).toBeUndefined();
+});
+
+test("eight deletes of 250 keys are all shown, and undoing them restores every key", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.putMany(2000, (i) => `/eight/${i % 8}/${i}`);
+  for (let i = 0; i < 8; i++) await cluster.deletePrefix(`/eight/${i}/`);
+
+  await ui.open("activity?prefix=/eight/&deleted=true");
+
+  await expect(changes(page)).toHaveText(Array(8).fill(/Deleted250 keys under \/eight\/\d\//));
+  for (const row of await changes(page).all()) {
+    await row.getByRole("button").click();
+    await button(page, "Undo 250 changes").click();
+    await button(page, "Dismiss").click();
+  }
+  expect(await cluster.count("/eight/")).toBe(2000);
+});
+
+test("more changes than the tail shows at first lead to the older ones", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await putEach(cluster, 60, (i) => `older/${i}`);
+  await ui.open("activity?prefix=older/");
+  await expect(changes(page)).toHaveCount(50);
+
+  await page.getByRole("link", { name: "Older changes" }).click();
+
+  await expect(changes(page)).toHaveCount(10);
+  await expect(changes(page).last()).toContainText("older/0");
+  await page.getByRole("link", { name: "Newest changes" }).click();
+  await expect(changes(page).first()).toContainText("older/59");
+});
+
+test("a delete of four directories is named after their parent, and its link restores all", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.putMany(2000, (i) => `/prod/${["api", "db", "jobs", "web"][i % 4]}/${i}`);
+  await cluster.deletePrefix("/prod/");
+  await ui.open("activity");
+
+  const link = changes(page).first().getByRole("link");
+  await expect(link).toHaveText("2,000 keys under /prod/");
+  await link.click();
+  await button(page, "Roll back").click();
+
+  await expect(button(page, "Roll back 2,000 keys")).toBeVisible();
+});
+
+test("a delete that is too large to count names no directory that has only a part of it", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.put("/vast/a/1", "");
+  await cluster.putMany(10_050, (i) => `/vast/z/${i}`);
+  await cluster.deletePrefix("/vast/");
+
+  await ui.open("activity?prefix=/vast/&deleted=true");
+
+  await expect(changes(page).getByRole("link")).toHaveText(["More than 10,000 keys under /vast/"]);
+});
+
+test("the only writer is among the busiest clients, and the others are one click away", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  /** @type {(path: string, agent: string) => Promise<unknown>} */
+  const send = (path, agent) =>
+    cluster.members[0].callAs(agent, `v3/kv/${path}`, { key: btoa("busy") });
+  const clients = page.getByRole("region", { name: "Busiest clients" });
+  /** @param {string} text */
+  const expectUnderLoad = (text) =>
+    expect(async () => {
+      await send("put", "writer");
+      await Promise.all(Array.from({ length: 24 }, (_, i) => send("range", `reader-${i % 8}`)));
+      await expect(clients).toContainText(text, { timeout: 500 });
+    }).toPass({ timeout: 30_000 });
+  await ui.open("activity?prefix=none/");
+
+  await expectUnderLoad("reader-");
+  await expectUnderLoad("writer");
+
+  await clients.getByRole("button", { name: "Show more" }).click();
+  for (let i = 0; i < 8; i++) await expectUnderLoad(`reader-${i}`);
+});
+
+test("a user without the root role is told that the history ends at the compaction", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.addUser("bob", { "reach/": "READ" });
+  await cluster.enableAuth();
+  await cluster.put("reach/a", "old");
+  const compacted = await cluster.put("reach/a", "new");
+  await cluster.compact(compacted);
+  const limit = `revision ${compacted.toLocaleString("en-US")}. Only root can read compacted history`;
+
+  await ui.open("activity", { user: "bob" });
+
+  await expect(page.getByRole("main")).toContainText(limit);
+  for (const view of ["keys?key=reach/a&tab=history", `time-travel?revision=${compacted - 1}`]) {
+    await ui.open(view);
+    await expect(page.getByRole("heading", { level: 1 })).not.toHaveText("Activity");
+    await expect(page.getByRole("main")).toContainText(limit);
+  }
+  await ui.goTo("Overview");
+  await expect(page.getByRole("region", { name: "Checks" })).toContainText(
+    /Undo reaches back.*That holds only for root/,
+  );
+});
+
+test("more clients and prefixes than the server ranks are admitted", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await ui.open("activity?prefix=none/");
+
+  await expect(async () => {
+    const calls = Array.from({ length: 110 }, (_, i) =>
+      cluster.members[0].callAs(`client-${i}`, "v3/kv/range", { key: btoa(`${i}/k`) }),
+    );
+    await Promise.all(calls);
+    await expect(page.getByText("Only the 100 busiest are ranked.")).toHaveCount(2, {
+      timeout: 1000,
+    });
+  }).toPass({ timeout: 30_000 });
+
+  await page.getByRole("link", { name: "See all clients" }).click();
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText("Clients");
 });

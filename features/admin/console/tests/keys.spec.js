@@ -108,7 +108,7 @@ test("huge keys shorten the tree, a search, and a comparison", async ({ page, ui
 
   await ui.open("keys?search=k");
 
-  await expect(page.getByText("3 matches shown. Narrow the search")).toBeVisible();
+  await expect(page.getByText("3 matches, and there are more")).toBeVisible();
   await expect(page.getByRole("treeitem")).toHaveText([/7 keys/, /^0k/, /^1k/, /^2k/, /^Next/]);
   await page.getByRole("treeitem", { name: /^Next/ }).click();
   await expect(page.getByRole("treeitem", { name: /^5k/ })).toBeVisible();
@@ -331,7 +331,7 @@ test("a user with one prefix sees its history, and restores a value", async ({
   await putAll(cluster, { "/team/port": `{"port":80}`, "/private/x": "" });
   await cluster.addUser("alice", { "/team/": "READWRITE" });
   await cluster.enableAuth();
-  await cluster.compact(await cluster.put("/team/port", `{"port":443}`));
+  await cluster.put("/team/port", `{"port":443}`);
   await ui.open("keys?key=/team/port&tab=history", { user: "alice" });
 
   await expect(page.getByRole("treeitem")).toHaveText([/1 key/, /^team\//, /^port/]);
@@ -423,4 +423,107 @@ test("objects that differ only in managedFields are not called equal, and can be
   await button(page, "Roll back").click();
   await button(page, "Roll back 1 key").click();
   await expect.poll(() => cluster.get(key)).toEqual(first);
+});
+
+test("a search names a value that takes too long, and goes on", async ({ page, ui, cluster }) => {
+  await cluster.put("/s/a", "a".repeat(1_000_000));
+  await cluster.put("/s/b", "a needle");
+  const pattern = String.raw`\pL{0,300}needle`;
+
+  await ui.open(`keys?prefix=/s/&regex=true&search=${encodeURIComponent(pattern)}`);
+
+  await expect(page.getByRole("list", { name: "Matches" }).getByRole("listitem")).toHaveText([
+    /\/s\/a.*Not searched/,
+    /\/s\/b.*a needle/,
+  ]);
+  await expect(page.getByText("1 match, and 1 key not searched")).toBeVisible();
+  // A caller that has not asked to skip such values must not take the key for a match.
+  await expect(cluster.call("kvorum/v1/search", { pattern, regex: true })).rejects.toThrow(
+    /took too long.*\/s\/a/,
+  );
+});
+
+test("a search with more matches than it lists leads to the rest", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.putMany(202, (i) => `/s/${100 + i}`, { value: "needle" });
+  await ui.open("keys?search=needle");
+
+  await button(page, "Next matches").click();
+
+  await expect(page.getByRole("list", { name: "Matches" }).getByRole("link")).toHaveText([
+    "/s/300",
+    "/s/301",
+  ]);
+});
+
+test("right-to-left words read from the right, and their directories from the left", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.put("/i/שלום/בית", "");
+  await ui.open("activity?prefix=/i/");
+
+  const key = page.getByRole("link", { name: "/i/שלום/בית" });
+  const leftToRight = await key.evaluate((element) => {
+    const letters = [];
+    const texts = document.createTreeWalker(element, NodeFilter.SHOW_TEXT);
+    for (let node = texts.nextNode(); node; node = texts.nextNode()) {
+      for (const [i, letter] of [...(node.textContent ?? "")].entries()) {
+        const range = document.createRange();
+        range.setStart(node, i);
+        range.setEnd(node, i + 1);
+        letters.push({ letter, x: range.getBoundingClientRect().x });
+      }
+    }
+    return letters.sort((a, b) => a.x - b.x).map(({ letter }) => letter);
+  });
+
+  expect(leftToRight).toEqual([..."/i/", ...[..."שלום"].reverse(), "/", ...[..."בית"].reverse()]);
+});
+
+test("a long name is cut between characters, and can be read and copied in full", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const name = "настройки_подключения_к_базе_данных";
+  const long = `/i/${name.repeat(20)}`;
+  await putAll(cluster, { [`/i/${name}`]: "", [long]: "" });
+  const crumb = page.getByRole("navigation", { name: "Prefix" }).getByRole("link").last();
+
+  await ui.open(`keys?key=/i/${name}`);
+  await expect(crumb).toHaveText(name);
+  await ui.open(`keys?key=${long}`);
+
+  await expect(crumb).toHaveText(/^[а-я_]+…[а-я_]+$/);
+  await button(page, "Show the full name").click();
+  await expect(page.getByRole("textbox", { name: "Full name" })).toHaveValue(long);
+  await expectAccessible(page);
+  await expectFitsPhone(page);
+});
+
+test("a new key with the name of an existing one is told so", async ({ page, ui, cluster }) => {
+  await cluster.put("/app/taken", "theirs");
+  await ui.open("keys?prefix=/app/&new=true");
+  await page.getByRole("textbox", { name: "Key", exact: true }).fill("/app/taken");
+
+  await reviewAnd(page, "Create");
+
+  await expect(page.getByRole("alert")).toContainText("a key with this name already exists");
+});
+
+test("a ninth unsaved edit leaves the first one intact", async ({ page, ui }) => {
+  for (let i = 0; i < 9; i++) {
+    await ui.open(`keys?key=/draft/${i}&edit=true`);
+    await expect(editor(page)).toHaveValue("");
+    await editor(page).fill(`text ${i}`);
+  }
+
+  await ui.open("keys?key=/draft/0&edit=true");
+
+  await expect(editor(page)).toHaveValue("text 0");
 });

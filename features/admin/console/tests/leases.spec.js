@@ -232,3 +232,30 @@ test("a lock names its holder, and an orphaned key can be found and deleted", as
 
   await expect(page.getByText("Nobody holds it")).toBeVisible();
 });
+
+test("more contenders, keys, and orphans than are shown at first lead to the rest", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const lease = await grant(cluster, 1n);
+  await cluster.putMany(27, (i) => `queue/${i}`, { lease });
+  await cluster.putMany(80, (i) => `other/${i}`, { lease });
+  // Their names do not fit in one response.
+  await cluster.putMany(22, (i) => `stuck/${i}${"x".repeat(20_000)}/694d8147df1dc4c8`);
+  const more = page.getByRole("button", { name: "Show more" });
+
+  await ui.open("leases?queue=queue/");
+  await more.click();
+  await expect(rows(page, "Contenders")).toHaveCount(27);
+
+  await ui.open("leases");
+  await page.getByRole("button", { name: "Find orphaned keys" }).click();
+  await more.click();
+  await expect(page.getByRole("list", { name: "orphaned keys" }).getByRole("link")).toHaveCount(22);
+
+  await page.getByRole("button", { name: "Revoke lease" }).click();
+  await page.getByRole("link", { name: "102 more" }).click();
+  await more.click();
+  await expect(rows(page, "Keys of the lease")).toHaveCount(107);
+});

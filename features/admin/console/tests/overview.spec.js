@@ -199,3 +199,54 @@ test("a member that restarts without a quorum shows its state and its Raft index
   await expect(card(page, member)).toContainText(/Raft index[1-9]/);
   await expectAccessible(page);
 });
+
+/**
+ * Alters the health reports that the page receives from now on.
+ *
+ * @param {Page} page
+ * @param {(report: import("../src/main/resources/io/kvorum/console/lib/messages.js").DoctorResponse) => void} alter
+ */
+function alterReports(page, alter) {
+  return page.route("**/doctor", async (route) => {
+    const json = await (await route.fetch()).json();
+    alter(json);
+    await route.fulfill({ json });
+  });
+}
+
+test("a member that was down stays down until it responds", async ({ page, ui, cluster }) => {
+  const leader = await cluster.leader();
+  const [hung] = cluster.members.filter((member) => member !== leader);
+  let slow = false;
+  await alterReports(page, (report) => {
+    report.members = report.members.map((health) =>
+      health.member.name === hung.name ? { member: health.member, slow } : health,
+    );
+  });
+  await ui.open("overview", { member: leader });
+  await expect(page.locator(".banner")).toContainText(`${hung.name} is down.`);
+
+  slow = true;
+  for (let reports = 0; reports < 3; reports++) await page.waitForResponse("**/doctor");
+
+  await expect(page.locator(".banner")).toContainText(`${hung.name} is down.`);
+  await page.unrouteAll({ behavior: "wait" });
+  await expect(card(page, hung)).toContainText("Follower");
+});
+
+test("more elections than are shown at first lead to the rest", async ({ page, ui }) => {
+  await alterReports(page, (report) => {
+    report.leader_changes = Array(32).fill({ time_millis: report.time_millis });
+  });
+  await ui.open("overview");
+  const elections = region(page, "Recent elections");
+
+  for (const shown of [5, 10, 20]) {
+    await expect(elections).toContainText(`${shown} of 32`);
+    await elections.getByRole("button", { name: "Show more" }).click();
+  }
+
+  await expect(elections.getByText("The leader was lost")).toHaveCount(32);
+  await expect(elections).toContainText("Any earlier ones are in this member's log");
+  await page.unrouteAll({ behavior: "wait" });
+});

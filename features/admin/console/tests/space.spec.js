@@ -112,3 +112,66 @@ test("history is shown by prefix and by writer, however few keys cause it", asyn
   await expect(page.locator(".stats")).toContainText(/Undo reaches back(To the start|\d+[smh])/);
   await saveScreenshots(page, "space-history");
 });
+
+test("the age of the undo window is that of its first change, as on the overview", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.compact(await cluster.put("/old", ""), { purge: true });
+  const idleSince = Date.now();
+  // The oldest revision must be seconds older than the first change after it.
+  await expect.poll(() => Date.now() - idleSince).toBeGreaterThan(1500);
+  const first = await cluster.put("/new", "");
+  const { revisions } = await cluster.call("kvorum/v1/revisions", {
+    selectors: [{ revision: first }],
+  });
+  await page.route("**/doctor", async (route) => {
+    const json = await (await route.fetch()).json();
+    await route.fulfill({
+      json: { ...json, time_millis: Number(revisions[0].time_millis) + 600_000 },
+    });
+  });
+
+  await ui.open("space");
+
+  await expect(page.locator(".stats")).toContainText("Undo reaches back10mTo revision");
+  await page.unrouteAll({ behavior: "wait" });
+});
+
+test("more sources of history and children than are shown lead to the rest", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.compact(await cluster.put("/h/0", ""));
+  for (let round = 0; round < 2; round++) {
+    await cluster.putMany(8, (i) => `/h/${i}`, { value: "x".repeat(50_000) });
+  }
+  await cluster.putMany(42, (i) => `/h/small-${i}`);
+  await ui.open("space?prefix=/h/");
+  const history = page.getByRole("region", { name: "History by prefix" });
+
+  await history.getByRole("button", { name: "Show more" }).click();
+  await expect(history.locator("tbody tr")).toHaveCount(8);
+  await rows(page).getByRole("link", { name: "10 others" }).click();
+
+  await expect(page).toHaveURL(/#\/keys\?prefix=\/h\/$/);
+});
+
+test("more sources of history than the server ranks are admitted", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.compact(await cluster.put("/h/0", ""));
+  for (let round = 0; round < 2; round++) {
+    await cluster.putMany(120, (i) => `/h/${i}`, { value: "x".repeat(5000) });
+  }
+
+  await ui.open("space?prefix=/h/");
+
+  await expect(page.getByRole("region", { name: "History by prefix" })).toContainText(
+    "Only the 100 largest are ranked.",
+  );
+});

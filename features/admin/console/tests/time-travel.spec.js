@@ -114,7 +114,7 @@ test("a large rollback is not atomic, and resumes after a lost connection", asyn
   await page.route("**/rollback", (route) => route.abort(), { times: 1 });
 
   await button(page, "Roll back 300 keys").click();
-  await expect(result(page)).toContainText("the outcome of the last transaction is unknown");
+  await expect(result(page)).toContainText("the outcome of the last transactions is unknown");
   await button(page, "Resume").click();
 
   await expect(result(page)).toContainText("Rolled back 300 keys.");
@@ -187,7 +187,7 @@ test("a purge that overtakes the view offers the oldest revision", async ({
 
   await cluster.compact(revision + 1, { purge: true });
 
-  await expect(page.getByText("is no longer retained")).toBeVisible();
+  await expect(page.getByText("is no longer available")).toBeVisible();
   await page.getByRole("link", { name: "Go to the oldest revision" }).click();
   await expect(page.getByRole("table").getByRole("link")).toHaveText(["new", "port"]);
   await expect(row(page, "port")).toContainText("changed");
@@ -231,6 +231,151 @@ test("a preview lists a delete with its author before hundreds of restores", asy
   await expect(page.getByRole("dialog")).toContainText("Deleted1Overwritten0Restored200");
   const keys = page.getByRole("list", { name: "Affected keys" }).getByRole("listitem");
   await expect(keys.first()).toHaveText(/Delete\/n\/new.*alice/);
-  await expect(keys.last()).toHaveText("Restoreand 150 more keys");
+  await expect(keys.last()).toContainText("Restoreand 150 more keys");
   await saveScreenshots(page, "rollback");
+});
+
+/**
+ * Starts a rollback of 300 keys under `/n/`, which gets no response.
+ *
+ * @param {Page} page
+ * @param {import("./support/console-page.js").ConsolePage} ui
+ * @param {string} [user]
+ */
+async function startStalledRollback(page, ui, user) {
+  await ui.cluster.putMany(299, (i) => `/n/${i}`);
+  const revision = await ui.cluster.put("/n/299", "");
+  await ui.cluster.deletePrefix("/n/");
+  await ui.open(`time-travel?prefix=/n/&revision=${revision}`, { user });
+  await button(page, "Roll back").click();
+  await expect(button(page, "Roll back 300 keys")).toBeVisible();
+  await page.route("**/rollback", () => {}, { times: 1 });
+  await button(page, "Roll back 300 keys").click();
+  await expect(button(page, "Stop")).toBeVisible();
+}
+
+test("a reload during a rollback asks first, and then offers to resume on any page", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await startStalledRollback(page, ui);
+  await ui.goTo("Access");
+  /** @type {string[]} */
+  const prompts = [];
+  page.on("dialog", (dialog) => {
+    prompts.push(dialog.type());
+    dialog.accept();
+  });
+
+  await page.reload();
+
+  expect(prompts).toEqual(["beforeunload"]);
+  await page.getByRole("link", { name: "Resume or dismiss it" }).click();
+  await expect(result(page)).toContainText(/Interrupted.*at least 0 of 300 keys/);
+  await button(page, "Resume").click();
+  await expect(result(page)).toContainText("Rolled back 300 keys.");
+  expect(await cluster.count("/n/")).toBe(300);
+  await page.reload();
+  await expect(page.getByRole("slider")).toBeVisible();
+  await expect(result(page)).toBeHidden();
+  expect(prompts).toHaveLength(1);
+});
+
+test("a rollback that the end of a session interrupts is offered only to the same user", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.addUser("bob", { "/web/": "READ" });
+  await cluster.enableAuth();
+  await startStalledRollback(page, ui, "root");
+  await ui.goTo("Activity");
+
+  await button(page, "Sign out").click();
+  await ui.signIn("bob");
+  await expect(page.getByRole("region", { name: "Changes" })).toBeVisible();
+  await expect(result(page)).toBeHidden();
+  await button(page, "Sign out").click();
+  await ui.signIn("root");
+
+  await button(page, "Resume").click();
+  await expect(result(page)).toContainText("Rolled back 300 keys.");
+});
+
+test("the slider marks a change before thousands of others, and leads to those beyond its limit", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.compact(await cluster.put("/elsewhere", ""), { purge: true });
+  await cluster.put("/many/first", "");
+  await cluster.putMany(10_000, (i) => `/many/${i}`);
+  await ui.open("time-travel?prefix=/many/");
+  const first = page.getByTitle(/^1 change at/);
+  await expect(first).toBeVisible();
+
+  await cluster.deletePrefix("/many/");
+  await page.reload();
+
+  await expect(page.getByTitle(/^10,001 changes at/)).toBeVisible();
+  await expect(first).toBeHidden();
+  await button(page, "Mark earlier changes").click();
+  await expect(first).toBeVisible();
+});
+
+test("more differences than are listed or marked are admitted, and lead to the rest", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const revision = await cluster.put("/flat/zzz", "");
+  await cluster.putMany(10_050, (i) => `/flat/${String(i).padStart(5, "0")}`);
+  await cluster.deletePrefix("/flat/zzz");
+  await ui.open(`time-travel?prefix=/flat/&revision=${revision}`);
+  const differences = page.getByRole("table", { name: "Differences" }).getByRole("link");
+  await expect(differences).toHaveCount(100);
+
+  await button(page, "Next keys").click();
+  await expect(differences.first()).toHaveText("00100");
+  await button(page, "Deleted 0+").click();
+
+  await expect(differences).toHaveText(["zzz"]);
+  await expect(page.getByText("too many to mark in the tree")).toBeVisible();
+});
+
+test("a preview leads to the keys that it does not list at first", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const revision = await cluster.put("/elsewhere", "");
+  await cluster.putMany(60, (i) => `/n/${i}`);
+  await ui.open(`time-travel?prefix=/n/&revision=${revision}`);
+  await button(page, "Roll back").click();
+
+  await page.getByRole("dialog").getByRole("button", { name: "Show more" }).click();
+
+  await expect(page.getByRole("list", { name: "Affected keys" }).getByRole("listitem")).toHaveCount(
+    60,
+  );
+});
+
+test("more conflicts than a result lists lead to the keys that still differ", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const revision = await cluster.put("/elsewhere", "");
+  await cluster.putMany(60, (i) => `/n/${i}`);
+  await ui.open(`time-travel?prefix=/n/&revision=${revision}`);
+  await button(page, "Roll back").click();
+  await expect(button(page, "Roll back 60 keys")).toBeVisible();
+  await cluster.putMany(60, (i) => `/n/${i}`, { value: "later" });
+
+  await button(page, "Roll back 60 keys").click();
+
+  await expect(result(page)).toContainText("and 10 more keys");
+  await result(page).getByRole("link", { name: "See what still differs" }).click();
+  await expect(page.getByRole("table", { name: "Differences" }).getByRole("link")).toHaveCount(60);
 });

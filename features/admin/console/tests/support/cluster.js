@@ -2,6 +2,7 @@ import { expect } from "@playwright/test";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync } from "node:fs";
+import { request } from "node:http";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -78,6 +79,22 @@ export class Member {
         intervals: [200],
       })
       .toBe(true);
+  }
+
+  /**
+   * Makes a call over a connection of its own, because a member remembers only the first user agent
+   * of a connection.
+   *
+   * @param {string} userAgent
+   * @param {string} path
+   * @param {object} body
+   * @param {import("node:http").Agent | false} agent can keep the connection open
+   */
+  async callAs(userAgent, path, body, agent = false) {
+    const options = { method: "POST", agent, headers: { "User-Agent": userAgent } };
+    const call = request(`${this.url}/${path}`, options).end(JSON.stringify(body));
+    const [response] = await once(call, "response");
+    await once(response.resume(), "end");
   }
 
   /** @param {"SIGSTOP" | "SIGCONT"} signal freezes or thaws the process */
@@ -195,6 +212,12 @@ export class Cluster {
   async get(key) {
     const { kvs } = await this.call("v3/kv/range", { key: base64(key) });
     return kvs ? Buffer.from(kvs[0].value ?? "", "base64") : undefined;
+  }
+
+  /** @param {string} prefix */
+  async count(prefix) {
+    const { count } = await this.call("v3/kv/range", { ...prefixRange(prefix), count_only: true });
+    return Number(count ?? 0);
   }
 
   /**

@@ -1,24 +1,38 @@
-import { escapeKey, segments } from "../lib/bytes.js";
+import { abbreviateKey, isLongerThan, segments } from "../lib/bytes.js";
 import { html } from "../vendor/preact.js";
 
 /** @import { Bytes } from "../lib/bytes.js" */
 
-const DEFAULT_MAX_BYTES = 200;
-const MAX_CRUMB_BYTES = 48;
+const DEFAULT_MAX_CHARACTERS = 200;
+const MAX_CRUMB_CHARACTERS = 48;
 const MAX_CRUMBS = 8;
 
+const RTL = String.raw`[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]`;
+
+/** Words in a right-to-left script, with the spaces, hyphens, and underscores between them. */
+const RTL_PHRASE = new RegExp(`(${RTL}+(?:[ _-]${RTL}+)*)`, "u");
+
 /**
- * Displays a key or a prefix safely. One that is longer than `max` loses its middle.
+ * Displays a key or a prefix safely. One with more than `max` characters loses its middle. Its parts
+ * run from left to right, and only a right-to-left phrase is reversed, within its own place.
  *
  * @param {{ value: Bytes, max?: number }} props
  */
-export function Key({ value, max = DEFAULT_MAX_BYTES }) {
-  const half = Math.floor(max / 2);
-  const text =
-    value.length <= max
-      ? escapeKey(value)
-      : `${escapeKey(value.slice(0, half))}…${escapeKey(value.slice(-half))}`;
-  return html`<span class="key">${text}</span>`;
+export function Key({ value, max = DEFAULT_MAX_CHARACTERS }) {
+  const parts = abbreviateKey(value, max).split(RTL_PHRASE);
+  return html`<span class="key">${parts.map((part, i) => (i % 2 ? html`<bdi>${part}</bdi>` : part))}</span>`;
+}
+
+/**
+ * Returns whether `Breadcrumbs` leaves out a part of a key.
+ *
+ * @param {Bytes} key
+ */
+export function isAbbreviated(key) {
+  const names = segments(key);
+  return (
+    names.length > MAX_CRUMBS || names.some((name) => isLongerThan(name, MAX_CRUMB_CHARACTERS))
+  );
 }
 
 /**
@@ -30,7 +44,7 @@ export function Breadcrumbs({ prefix, hrefFor }) {
   const names = segments(prefix);
   const skipped = Math.max(0, names.length - MAX_CRUMBS);
   const crumbs = names.slice(skipped).map((name, i) => ({
-    label: html`<${Key} value=${name} max=${MAX_CRUMB_BYTES} />`,
+    label: html`<${Key} value=${name} max=${MAX_CRUMB_CHARACTERS} />`,
     target: names.slice(0, skipped + i + 1).join(""),
   }));
   return html`

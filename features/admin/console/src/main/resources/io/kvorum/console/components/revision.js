@@ -1,5 +1,6 @@
 import { escapeText } from "../lib/bytes.js";
-import { formatTime, num } from "../lib/format.js";
+import { formatCount, formatTime, num } from "../lib/format.js";
+import { session } from "../lib/session.js";
 import { html } from "../vendor/preact.js";
 
 const CAUSES = { REQUEST: "anonymous", INTERNAL: "the cluster", LEASE_EXPIRY: "lease expiry" };
@@ -22,4 +23,14 @@ export function Author({ revision: { principal, cause } }) {
   return principal
     ? html`<bdi>${escapeText(principal)}</bdi>`
     : html`<span class="muted">${cause ? CAUSES[cause] : "unknown"}</span>`;
+}
+
+/**
+ * Says where the history starts for this user.
+ *
+ * @param {import("../lib/format.js").Numeric} oldest
+ */
+export function historyStart(oldest) {
+  const reason = session.value.unprivileged ? " Only root can read compacted history." : "";
+  return `The history starts at revision ${formatCount(oldest)}.${reason}`;
 }

@@ -17,7 +17,7 @@ import { html } from "../vendor/preact.js";
 /**
  * @template Row
  * @param {{ label: string, columns: Column<Row>[], rows: Row[], rowKey: (row: Row) => string,
- *   rowNote?: (row: Row) => string | false }} props `rowNote` replaces a row's cells with a remark
+ *   rowNote?: (row: Row) => ComponentChildren }} props `rowNote` replaces a row's cells with a remark
  */
 export function Table({ label, columns, rows, rowKey, rowNote }) {
   const classes = columns.map(({ numeric, fill, secondary }) =>

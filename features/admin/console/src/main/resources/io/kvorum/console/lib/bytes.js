@@ -12,9 +12,14 @@ const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 // Characters that are invisible, look like a space, or reorder the text around them.
 const DECEPTIVE = /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}\ufffd]/u;
 
-// A multibyte UTF-8 sequence, or any other byte that is not plain ASCII.
-const NEEDS_ATTENTION =
-  /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[^ -~]|\\/g;
+const MULTIBYTE = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}/;
+const MAX_CHARACTER_BYTES = 4;
+
+// A multibyte UTF-8 sequence, or any other byte.
+const CHARACTER = new RegExp(`${MULTIBYTE.source}|[^]`, "g");
+
+// The same, except for plain ASCII.
+const NEEDS_ATTENTION = new RegExp(`${MULTIBYTE.source}|[^ -~]|\\\\`, "g");
 
 /** @type {(base64?: string) => Bytes} */
 export const fromBase64 = (base64 = "") => atob(base64);
@@ -136,3 +141,34 @@ export function segments(key) {
  * @type {(key: Bytes) => Bytes}
  */
 export const parentPrefix = (key) => segments(key).slice(0, -1).join("");
+
+/**
+ * Like `escapeKey`, but a key of more than `max` characters loses its middle. A byte that is not
+ * part of a character counts as one.
+ *
+ * @param {Bytes} key
+ * @param {number} max
+ */
+export function abbreviateKey(key, max) {
+  if (!isLongerThan(key, max)) return escapeKey(key);
+  const half = Math.floor(max / 2);
+  const head = charactersOf(key.slice(0, half * MAX_CHARACTER_BYTES)).slice(0, half);
+  const tail = charactersOf(key.slice(-half * MAX_CHARACTER_BYTES)).slice(-half);
+  return `${escapeKey(head.join(""))}…${escapeKey(tail.join(""))}`;
+}
+
+/** @type {(key: Bytes, characters: number) => boolean} */
+export const isLongerThan = (key, characters) =>
+  key.length > characters &&
+  (key.length > characters * MAX_CHARACTER_BYTES || charactersOf(key).length > characters);
+
+/** @type {(bytes: Bytes) => Bytes[]} */
+const charactersOf = (bytes) => bytes.match(CHARACTER) ?? [];
+
+/**
+ * Removes the incomplete character that a cut at an arbitrary byte can leave at the end.
+ *
+ * @type {(bytes: Bytes) => Bytes}
+ */
+export const trimCutCharacter = (bytes) =>
+  bytes.replace(/(?:[\xc2-\xdf]|[\xe0-\xef][\x80-\xbf]?|[\xf0-\xf4][\x80-\xbf]{0,2})$/, "");

@@ -21,7 +21,7 @@
 /** @typedef {{ key: Base64, directory?: boolean, usage: Usage }} Child */
 /** @typedef {{ header: Header, children?: Child[], total?: Usage, store?: StoreUsage, more?: boolean }} ListResponse */
 /** @typedef {{ before?: string, match?: string, after?: string }} Excerpt */
-/** @typedef {{ key: Base64, mod_revision: Int64, key_matches?: boolean, excerpt?: Excerpt }} SearchMatch */
+/** @typedef {{ key: Base64, mod_revision: Int64, key_matches?: boolean, excerpt?: Excerpt, timed_out?: boolean }} SearchMatch */
 /** @typedef {{ header: Header, revision: Int64, matches?: SearchMatch[], more?: boolean }} SearchResponse */
 /** @typedef {{ key: Base64, revision: RevisionInfo, version?: KeyVersion }} KeyChange */
 /** @typedef {{ header: Header, changes?: KeyChange[], more?: boolean, retained_revision?: Int64 }} HistoryResponse */

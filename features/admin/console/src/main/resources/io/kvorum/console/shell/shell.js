@@ -5,6 +5,7 @@ import { usePermissionsPoll } from "../lib/permissions.js";
 import { route } from "../lib/router.js";
 import { session } from "../lib/session.js";
 import { useStore } from "../lib/store.js";
+import { UnfinishedRollback } from "../pages/time-travel/rollback/progress.js";
 import { html, useLayoutEffect, useMemo, useRef } from "../vendor/preact.js";
 import { Banner } from "./banner.js";
 import { PAGES } from "./pages.js";
@@ -12,6 +13,8 @@ import { Sidebar } from "./sidebar.js";
 
 /** @import { Page } from "./pages.js" */
 /** @import { Params } from "../lib/router.js" */
+
+const PAGES_WITH_ROLLBACKS = ["keys", "time-travel", "activity"];
 
 export function Shell() {
   const { page: id, params } = useStore(route);
@@ -41,7 +44,10 @@ export function Shell() {
         <${Sidebar} current=${id} />
         <main ref=${main} tabindex="-1">
           <${Banner} />
-          <div class="page">${content}</div>
+          <div class="page">
+            ${!PAGES_WITH_ROLLBACKS.includes(id) && html`<${UnfinishedRollback} />`}
+            ${content}
+          </div>
         </main>
       </div>
     <//>

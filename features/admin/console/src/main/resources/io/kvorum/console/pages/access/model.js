@@ -9,11 +9,12 @@ import { call } from "../../lib/api.js";
  * @property {boolean} enabled whether auth is enabled
  * @property {User[]} users
  * @property {Role[]} roles
- * @property {boolean} more whether other users or roles match
+ * @property {number} userCount how many match, including those that were not loaded
+ * @property {number} roleCount
  */
 
 // Each user and role takes a call of its own.
-export const MAX_ENTRIES = 50;
+const CONCURRENT_CALLS = 50;
 
 // The root role has these permissions even if it was never created.
 /** @type {Role} */
@@ -24,17 +25,18 @@ const ROOT_ROLE = { name: "root", permissions: [{ permType: "READWRITE", range_e
  *
  * @param {string} filter
  * @param {string | undefined} onlyUser set for a user who may see nobody else
+ * @param {{ users: number, roles: number }} limits
  * @param {AbortSignal} signal
  * @returns {Promise<Access>}
  */
-export async function loadAccess(filter, onlyUser, signal) {
+export async function loadAccess(filter, onlyUser, limits, signal) {
   const options = { signal };
   const matches = (/** @type {string} */ name) => matchesFilter(name, filter);
   const { enabled = false } = await call("AuthStatus", {}, options);
   const userNames = onlyUser
     ? [onlyUser]
     : ((await call("UserList", {}, options)).users ?? []).filter(matches);
-  const users = await loadEach(userNames, async (name) => ({
+  const users = await loadEach(userNames.slice(0, limits.users), async (name) => ({
     name,
     roles: (await call("UserGet", { name }, options)).roles ?? [],
   }));
@@ -43,7 +45,7 @@ export async function loadAccess(filter, onlyUser, signal) {
     ? []
     : ((await call("RoleList", {}, options)).roles ?? []).filter(matches);
   const roleNames = [...new Set([...users.flatMap((user) => user.roles), ...matchingRoles])].sort();
-  const roles = await loadEach(roleNames, async (name) =>
+  const roles = await loadEach(roleNames.slice(0, limits.roles), async (name) =>
     name === "root"
       ? ROOT_ROLE
       : { name, permissions: (await call("RoleGet", { role: name }, options)).perm ?? [] },
@@ -52,7 +54,8 @@ export async function loadAccess(filter, onlyUser, signal) {
     enabled,
     users,
     roles,
-    more: Math.max(userNames.length, roleNames.length) > MAX_ENTRIES,
+    userCount: userNames.length,
+    roleCount: roleNames.length,
   };
 }
 
@@ -61,6 +64,10 @@ export async function loadAccess(filter, onlyUser, signal) {
  * @param {string[]} names
  * @param {(name: string) => Promise<T>} load
  */
-function loadEach(names, load) {
-  return Promise.all(names.slice(0, MAX_ENTRIES).map(load));
+async function loadEach(names, load) {
+  const loaded = [];
+  for (let i = 0; i < names.length; i += CONCURRENT_CALLS) {
+    loaded.push(...(await Promise.all(names.slice(i, i + CONCURRENT_CALLS).map(load))));
+  }
+  return loaded;
 }

@@ -1,19 +1,19 @@
 import { Filter, filterOf } from "../../components/filter.js";
 import { KeyRange } from "../../components/key-range.js";
 import { Badge, Card, PageHeader } from "../../components/layout.js";
+import { ShowMore, useLimit } from "../../components/show-more.js";
 import { Async, Empty, Notice } from "../../components/states.js";
 import { Table } from "../../components/table.js";
 import { escapeText } from "../../lib/bytes.js";
-import { formatCount } from "../../lib/format.js";
 import { useLoad } from "../../lib/poll.js";
 import { session } from "../../lib/session.js";
 import { html } from "../../vendor/preact.js";
-import { loadAccess, MAX_ENTRIES } from "./model.js";
+import { loadAccess } from "./model.js";
 
 /** @import { Column } from "../../components/table.js" */
 /** @import { Access, Role, User } from "./model.js" */
 
-const MAX_PERMISSIONS = 50;
+const LISTED = 50;
 const PERMISSION_LABELS = { READ: "Read", WRITE: "Write", READWRITE: "Read and write" };
 
 /** @type {Column<User>[]} */
@@ -40,9 +40,15 @@ export function AccessPage({ params }) {
   const { user, unprivileged } = session.value;
   const filter = filterOf(params);
   const onlyUser = unprivileged ? user : undefined;
-  const query = useLoad((signal) => loadAccess(filter, onlyUser, signal), [filter, onlyUser], {
-    keepData: true,
-  });
+  const [users, moreUsers] = useLimit(LISTED);
+  const [roles, moreRoles] = useLimit(LISTED);
+  const query = useLoad(
+    (signal) => loadAccess(filter, onlyUser, { users, roles }, signal),
+    [filter, onlyUser, users, roles],
+    {
+      keepData: true,
+    },
+  );
   const search = html`<${Filter} label="Filter users and roles" value=${filter} />`;
   return html`
     <${PageHeader} title="Access" description=${html`Who may read and write which keys. To change it, use <code>kvorum ctl</code>.`}>
@@ -50,13 +56,14 @@ export function AccessPage({ params }) {
     <//>
     ${onlyUser && html`<${Notice}>You see only your own roles. Listing other users requires the root role.<//>`}
     <${Async} query=${query} denied="Only users with the root role can list users and roles.">
-      ${(/** @type {Access} */ access) => html`<${UsersAndRoles} ...${access} filtered=${Boolean(filter)} />`}
+      ${(/** @type {Access} */ access) => html`<${UsersAndRoles} ...${access} filtered=${Boolean(filter)} onMoreUsers=${moreUsers} onMoreRoles=${moreRoles} />`}
     <//>
   `;
 }
 
-/** @param {Access & { filtered: boolean }} props */
-function UsersAndRoles({ enabled, users, roles, more, filtered }) {
+/** @param {Access & { filtered: boolean, onMoreUsers: () => void, onMoreRoles: () => void }} props */
+function UsersAndRoles(props) {
+  const { enabled, users, roles, userCount, roleCount, filtered, onMoreUsers, onMoreRoles } = props;
   const byName = (/** @type {User | Role} */ { name }) => name;
   const empty = (/** @type {string} */ nouns) =>
     html`<${Empty} icon="shield" title=${filtered ? `No ${nouns} match` : `No ${nouns}`} />`;
@@ -70,13 +77,14 @@ function UsersAndRoles({ enabled, users, roles, more, filtered }) {
       <//>
     `
     }
-    ${more && html`<${Notice}>Only the first ${MAX_ENTRIES} users and roles are shown. Use the filter to find others.<//>`}
     <div class="access">
       <${Card} title="Users" flush>
         ${users.length > 0 ? html`<${Table} label="Users" columns=${USER_COLUMNS} rows=${users} rowKey=${byName} />` : empty("users")}
+        <${ShowMore} shown=${users.length} total=${userCount} noun="user" onMore=${onMoreUsers} />
       <//>
       <${Card} title="Roles" flush>
         ${roles.length > 0 ? html`<${Table} label="Roles" columns=${ROLE_COLUMNS} rows=${roles} rowKey=${byName} />` : empty("roles")}
+        <${ShowMore} shown=${roles.length} total=${roleCount} noun="role" onMore=${onMoreRoles} />
       <//>
     </div>
   `;
@@ -84,16 +92,16 @@ function UsersAndRoles({ enabled, users, roles, more, filtered }) {
 
 /** @param {{ role: Role }} props */
 function Permissions({ role: { permissions } }) {
-  const unlisted = permissions.length - MAX_PERMISSIONS;
+  const [limit, showMore] = useLimit(LISTED);
   return html`
     <ul class="permissions">
-      ${permissions.slice(0, MAX_PERMISSIONS).map(
+      ${permissions.slice(0, limit).map(
         (permission) => html`
           <li><${KeyRange} range=${permission} /><${Badge}>${PERMISSION_LABELS[permission.permType ?? "READ"]}<//></li>
         `,
       )}
-      ${unlisted > 0 && html`<li class="muted">and ${formatCount(unlisted)} more</li>`}
       ${permissions.length === 0 && html`<li class="muted">none</li>`}
     </ul>
+    <${ShowMore} shown=${limit} total=${permissions.length} noun="permission" onMore=${showMore} />
   `;
 }

@@ -1,5 +1,6 @@
 import { Key } from "../../components/key.js";
 import { Card } from "../../components/layout.js";
+import { ShowMore, useLimit } from "../../components/show-more.js";
 import { Async, Empty, Notice } from "../../components/states.js";
 import { Table } from "../../components/table.js";
 import { call } from "../../lib/api.js";
@@ -13,7 +14,14 @@ import { html } from "../../vendor/preact.js";
 /** @import { Column } from "../../components/table.js" */
 /** @import { ClientLoad, Load, PrefixLoad, TopResponse } from "../../lib/messages.js" */
 
-const LIMIT = 6;
+/** The most that the server ranks. */
+const MAX_RANKED = 100;
+
+const LISTED = 6;
+
+/** Readers tend to outnumber writers, but it is a writer that changes the store. */
+const LISTED_WRITERS = 3;
+
 const INTERVAL_MILLIS = 2000;
 
 /** The clients and prefixes with the most requests in the whole cluster. */
@@ -26,7 +34,7 @@ function RootOnly() {
 }
 
 function Rankings() {
-  const query = usePoll((signal) => call("Top", { limit: LIMIT }, { signal }), [], {
+  const query = usePoll((signal) => call("Top", { limit: MAX_RANKED }, { signal }), [], {
     interval: INTERVAL_MILLIS,
   });
   if (query.error?.kind === "denied") {
@@ -63,7 +71,33 @@ function prefixTable(top) {
     rateColumn("Writes", "writes", top),
   ];
   const rowKey = (/** @type {PrefixLoad} */ { prefix = "" }) => prefix;
-  return html`<${Table} label="Load by prefix" columns=${columns} rows=${top.prefixes} rowKey=${rowKey} />`;
+  return html`
+    <${Ranking} noun="prefix" nouns="prefixes" columns=${columns} rows=${top.prefixes} rowKey=${rowKey}>
+      To follow another, enter it as the key prefix.
+    <//>
+  `;
+}
+
+/**
+ * Shows the busiest sources, and the busiest writers wherever they rank.
+ *
+ * @template {{ load: Load }} Row
+ * @param {{ noun: string, nouns?: string, columns: Column<Row>[], rows: Row[],
+ *   rowKey: (row: Row) => string, children: import("preact").ComponentChildren }} props the
+ *   children lead to the sources that the server does not rank
+ */
+function Ranking({ noun, nouns, columns, rows, rowKey, children }) {
+  const [limit, showMore] = useLimit(LISTED);
+  const writers = rows
+    .filter(({ load }) => load.writes)
+    .sort((a, b) => num(b.load.writes) - num(a.load.writes))
+    .slice(0, LISTED_WRITERS);
+  const shown = rows.filter((row, i) => i < limit || writers.includes(row));
+  return html`
+    <${Table} label="Load by ${noun}" columns=${columns} rows=${shown} rowKey=${rowKey} />
+    <${ShowMore} shown=${shown.length} total=${rows.length} noun=${noun} nouns=${nouns} onMore=${showMore} />
+    ${rows.length === MAX_RANKED && html`<p class="list-end">Only the ${MAX_RANKED} busiest are ranked. ${children}</p>`}
+  `;
 }
 
 /** @param {import("../../lib/bytes.js").Bytes} prefix */
@@ -85,7 +119,11 @@ function clientTable(top) {
   ];
   const rowKey = (/** @type {ClientLoad} */ client) =>
     JSON.stringify([client.host, client.principal, client.user_agent]);
-  return html`<${Table} label="Load by client" columns=${columns} rows=${top.clients} rowKey=${rowKey} />`;
+  return html`
+    <${Ranking} noun="client" columns=${columns} rows=${top.clients} rowKey=${rowKey}>
+      <a href=${href("clients")}>See all clients</a>
+    <//>
+  `;
 }
 
 /** @param {ClientLoad} client */

@@ -1,14 +1,14 @@
 import { Button, Checkbox, Input } from "../../components/controls.js";
 import { Key } from "../../components/key.js";
 import { Badge, Card } from "../../components/layout.js";
-import { Author, Time } from "../../components/revision.js";
+import { Author, historyStart, Time } from "../../components/revision.js";
 import { Async, Empty } from "../../components/states.js";
 import { Table } from "../../components/table.js";
 import { decodeText, encodeText } from "../../lib/bytes.js";
-import { formatBytes, formatCount, num } from "../../lib/format.js";
+import { formatBytes, formatCount, num, plural } from "../../lib/format.js";
 import { useWritable } from "../../lib/permissions.js";
 import { usePoll } from "../../lib/poll.js";
-import { href, updateParams } from "../../lib/router.js";
+import { href, route, updateParams } from "../../lib/router.js";
 import { html, useState } from "../../vendor/preact.js";
 import { RollbackDialog } from "../time-travel/rollback/dialog.js";
 import { namespaceOf } from "../time-travel/rollback/namespace.js";
@@ -56,23 +56,28 @@ export function Changes({ selection }) {
   const [plan, setPlan] = useState(/** @type {Plan | undefined} */ (undefined));
   const writable = useWritable();
   const [paused, setPaused] = useState(false);
+  const { until } = selection;
   const query = usePoll(
     /** @type {(signal: AbortSignal, previous?: Tail) => Promise<Tail>} */
     async (signal, previous) =>
       paused && previous ? previous : advanceTail(selection, previous, signal),
     Object.values(selection),
-    { interval: paused ? Infinity : undefined },
+    { interval: paused || until ? Infinity : undefined, costly: true },
   );
-  const toggle = html`
+  const toggle = until
+    ? html`<${Button} small href=${pageUpTo(undefined)}>Newest changes<//>`
+    : html`
     <${Button} small icon=${paused ? "play" : "pause"} onClick=${() => setPaused(!paused)}>
       ${paused ? "Resume" : "Pause"}
     <//>
   `;
-  const status = paused
-    ? "Paused"
-    : query.data?.sampling
-      ? "Too fast to show every change"
-      : "Live";
+  const status = until
+    ? `Up to revision ${formatCount(until)}`
+    : paused
+      ? "Paused"
+      : query.data?.sampling
+        ? "Too fast to show every change"
+        : "Live";
   /** @type {Column<Change>} */
   const undo = {
     title: "Actions",
@@ -92,7 +97,7 @@ export function Changes({ selection }) {
     <${Card} flush class="changes" title="Changes" note=${!query.error && status} actions=${toggle}>
       <${Filters} selection=${selection} />
       <${Async} query=${query} denied="Your roles do not allow you to read any key with this prefix.">
-        ${(/** @type {Tail} */ tail) => changeTable(tail, [...COLUMNS, undo])}
+        ${(/** @type {Tail} */ tail) => [changeTable(tail, [...COLUMNS, undo]), endOf(tail)]}
       <//>
     <//>
     ${plan && html`<${RollbackDialog} plan=${plan} onClose=${() => setPlan(undefined)} />`}
@@ -118,7 +123,9 @@ function Filters({ selection: { filter, author, onlyDeleted } }) {
  */
 function changeTable({ rows }, columns) {
   if (rows.length === 0) {
-    return html`<${Empty} icon="activity" title="No recent changes">Puts and deletes appear here as they happen.<//>`;
+    return route.value.params.until
+      ? html`<${Empty} icon="activity" title="No changes" />`
+      : html`<${Empty} icon="activity" title="No recent changes">Puts and deletes appear here as they happen.<//>`;
   }
   return html`
     <${Table}
@@ -131,18 +138,37 @@ function changeTable({ rows }, columns) {
   `;
 }
 
+/**
+ * Says what comes before the rows.
+ *
+ * @param {Tail} tail
+ */
+function endOf({ older, oldest }) {
+  return older > oldest
+    ? html`
+        <div class="list-end">
+          <span>Any changes up to revision ${formatCount(older)} are not shown.</span>
+          <${Button} small href=${pageUpTo(older)}>Older changes<//>
+        </div>
+      `
+    : oldest > 1 && html`<p class="list-end">${historyStart(oldest)}</p>`;
+}
+
+/** @param {number | undefined} until */
+const pageUpTo = (until) => href("activity", { ...route.value.params, until });
+
 /** @type {(change: Change) => boolean} */
 const isGroup = ({ count, partial = false }) => count > 1 || partial;
 
 /** @param {Change} change */
 function keysOf(change) {
   const { key, count, partial, revision } = change;
-  if (count === 1) {
-    return html`<a href=${href("keys", { key, tab: "history" })}><${Key} value=${key} /></a>${partial && " and more"}`;
+  if (!isGroup(change)) {
+    return html`<a href=${href("keys", { key, tab: "history" })}><${Key} value=${key} /></a>`;
   }
   return html`
     <a href=${href("time-travel", { prefix: key, revision: num(revision.revision) - 1 })}>
-      ${formatCount(count)}${partial && "+"} keys${key && html` under <${Key} value=${key} />`}
+      ${partial && "More than "}${plural(count, "key")}${key && html` under <${Key} value=${key} />`}
     </a>
   `;
 }
@@ -152,9 +178,10 @@ function keysOf(change) {
  *
  * @type {(change: Change) => Plan}
  */
-function undoPlan({ key, kind, revision }) {
+function undoPlan(change) {
+  const { key, kind, revision } = change;
   const until = num(revision.revision);
-  const namespace = kind === "Deleted" && namespaceOf(key);
+  const namespace = kind === "Deleted" && !isGroup(change) && namespaceOf(key);
   return { scope: namespace ? { namespace } : { prefix: "" }, revision: until - 1, until };
 }
 
@@ -164,9 +191,10 @@ function describeGap({ gap, first, last }) {
     first === last
       ? `revision ${formatCount(first)}`
       : `revisions ${formatCount(first)} to ${formatCount(last)}`;
-  return {
+  const text = {
     skipped: `Skipped changes in ${revisions}: there were too many to show.`,
     unexamined: `Skipped any changes in ${revisions} to catch up.`,
     dropped: `Any changes in ${revisions} left the history before they could be shown.`,
   }[gap];
+  return html`${text} ${gap !== "dropped" && html`<a href=${pageUpTo(last)}>Show them</a>`}`;
 }

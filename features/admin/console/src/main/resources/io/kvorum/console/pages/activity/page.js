@@ -8,8 +8,15 @@ import { Busiest } from "./busiest.js";
 import { Changes } from "./changes.js";
 
 /** @param {{ params: import("../../lib/router.js").Params }} props */
-export function ActivityPage({ params: { prefix = "", filter = "", author = "", deleted } }) {
-  const selection = { prefix, filter, author: decodeText(author), onlyDeleted: Boolean(deleted) };
+export function ActivityPage({ params }) {
+  const { prefix = "", filter = "", author = "", deleted, until } = params;
+  const selection = {
+    prefix,
+    filter,
+    author: decodeText(author),
+    onlyDeleted: Boolean(deleted),
+    until: Number(until) || undefined,
+  };
   return html`
     <${PageHeader} title="Activity" description="Changes as they happen, and where the load comes from.">
       <${PrefixFilter} prefix=${prefix} onPrefix=${(/** @type {string} */ prefix) => updateParams({ prefix })} />

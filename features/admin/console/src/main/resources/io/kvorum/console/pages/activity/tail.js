@@ -6,7 +6,11 @@ import { KeyBudget, MAX_KEY_BYTES } from "../../lib/key-budget.js";
 /** @import { Bytes } from "../../lib/bytes.js" */
 /** @import { KeyChange, RevisionInfo } from "../../lib/messages.js" */
 
-/** @typedef {{ prefix: Bytes, filter: Bytes, author: string, onlyDeleted: boolean }} Selection */
+/**
+ * With `until`, the tail ends at that revision instead of following the present.
+ *
+ * @typedef {{ prefix: Bytes, filter: Bytes, author: string, onlyDeleted: boolean, until?: number }} Selection
+ */
 
 /**
  * The selected changes of one revision.
@@ -14,7 +18,7 @@ import { KeyBudget, MAX_KEY_BYTES } from "../../lib/key-budget.js";
  * @typedef {object} Change
  * @property {string} id
  * @property {RevisionInfo} revision
- * @property {Bytes} key if there are several, the directory that contains them all
+ * @property {Bytes} key if there are several, a prefix of them all, including any that were not counted
  * @property {number} count
  * @property {boolean} [partial] there are more than were counted
  * @property {"Created" | "Updated" | "Deleted" | "Expired" | "Mixed"} kind
@@ -32,12 +36,21 @@ import { KeyBudget, MAX_KEY_BYTES } from "../../lib/key-budget.js";
  * @typedef {object} Tail
  * @property {number} revision the latest revision that has been examined
  * @property {(Change | Gap)[]} rows newest first
+ * @property {number} older the latest revision before those that the rows cover
+ * @property {number} oldest where the history starts
  * @property {boolean} sampling whether the latest poll skipped changes
  */
 
 const ROWS_PER_POLL = 50;
 const CALLS_PER_POLL = 4;
-const CHANGES_PER_CALL = 250;
+
+/** Enough for a poll in which most revisions have one key. The further calls are for large ones. */
+const CHANGES_IN_FIRST_CALL = 250;
+
+/** Counting the keys of a revision means downloading them, and one delete can have millions. */
+const MAX_COUNTED_CHANGES = 10_000;
+const MAX_COUNTED_KEY_BYTES = 4 * MAX_KEY_BYTES;
+
 const MAX_ROWS = 200;
 
 /** A key can be in as many directories as it has bytes. */
@@ -57,18 +70,21 @@ const MAX_REVISIONS_PER_POLL = 50_000;
 export async function advanceTail(selection, previous, signal) {
   const bounds = await call("Revisions", {}, { signal });
   const oldest = num(bounds.oldest.revision);
-  const until = num(bounds.current.revision);
+  const until = Math.min(num(bounds.current.revision), selection.until ?? Infinity);
+  if (until <= oldest && !previous) {
+    return { revision: until, rows: [], older: until, oldest, sampling: false };
+  }
   // The revision goes back if the cluster is restored from a backup.
   const tail = previous && previous.revision <= until ? previous : undefined;
   if (tail?.revision === until) {
-    return tail.sampling ? { ...tail, sampling: false } : tail;
+    return { ...tail, oldest, sampling: false };
   }
 
   const since = Math.max(tail?.revision ?? 0, oldest, until - MAX_REVISIONS_PER_POLL);
   try {
-    const { rows, unread } = await readRows(selectorOf(selection), since, until, signal);
+    const { rows, unread } = await readRows(selection, since, until, signal);
     if (!tail) {
-      return { revision: until, rows, sampling: false };
+      return { revision: until, rows, older: unread, oldest, sampling: false };
     }
     const gaps = [];
     const sampling = unread > since;
@@ -78,7 +94,8 @@ export async function advanceTail(selection, previous, signal) {
     if (since > tail.revision) {
       gaps.push(gap(since === oldest ? "dropped" : "unexamined", tail.revision, since));
     }
-    return { revision: until, rows: newest([...rows, ...gaps, ...tail.rows]), sampling };
+    const kept = newest([...rows, ...gaps, ...tail.rows], tail.older);
+    return { revision: until, ...kept, oldest, sampling };
   } catch (error) {
     if (asApiError(error).kind !== "out-of-range") {
       throw error;
@@ -97,59 +114,66 @@ function selectorOf({ prefix, filter, author, onlyDeleted }) {
 }
 
 /**
- * Reads backward from `until`. A revision with many keys takes one call, so it hides no others.
+ * Reads backward from `until`. A revision that a call cuts short is read again by the next one.
  *
- * @param {object} selector
+ * @param {Selection} selection
  * @param {number} since
  * @param {number} until
  * @param {AbortSignal} signal
  * @returns {Promise<{ rows: Change[], unread: number }>} `unread` is the latest revision left out
  */
-async function readRows(selector, since, until, signal) {
+async function readRows(selection, since, until, signal) {
+  /** @type {Change[]} */
   const rows = [];
   let unread = until;
-  for (let calls = 0; calls < CALLS_PER_POLL && rows.length < ROWS_PER_POLL; calls++) {
-    const range = { since: { revision: since }, until: { revision: unread } };
-    const { page, more } = await readPage({ selector, ...range, limit: CHANGES_PER_CALL }, signal);
-    const last = page[page.length - 1];
-    if (more && page.length === 1) {
-      last.partial = true;
-    } else if (more) {
-      page.pop();
-    }
+  for (let i = 0; i < CALLS_PER_POLL && rows.length < ROWS_PER_POLL && unread > since; i++) {
+    const request = {
+      selector: selectorOf(selection),
+      since: { revision: since },
+      until: { revision: unread },
+      limit: i === 0 ? CHANGES_IN_FIRST_CALL : MAX_COUNTED_CHANGES + 1,
+    };
+    const { page, cut } = await readPage(request, ROWS_PER_POLL - rows.length, signal);
     rows.push(...page);
-    unread = more ? num(last.revision.revision) - (last.partial ? 1 : 0) : since;
-    if (unread <= since) break;
+    unread = cut ? num(cut.id) : since;
+    if (cut && i > 0 && page.length === 0) {
+      // The keys that were not read can be anywhere in the selection.
+      rows.push({ ...cut, key: selection.prefix, count: cut.count - 1, partial: true });
+      unread--;
+    }
   }
-  const omitted = rows.splice(ROWS_PER_POLL);
-  return { rows, unread: omitted.length > 0 ? num(omitted[0].revision.revision) : unread };
+  return { rows, unread };
 }
 
 /**
  * @param {object} request
+ * @param {number} maxRows
  * @param {AbortSignal} signal
+ * @returns {Promise<{ page: Change[], cut?: Change }>} the complete rows and, if there are more
+ *   changes, what was read of the next one
  */
-async function readPage(request, signal) {
+async function readPage(request, maxRows, signal) {
   /** @type {Change[]} */
   const page = [];
-  const budget = new KeyBudget();
-  let more = false;
+  const budget = new KeyBudget(MAX_COUNTED_KEY_BYTES);
+  const cutShort = () => ({ page: page.slice(0, -1), cut: page.at(-1) });
   for await (const response of stream("History", request, { signal })) {
     for (const change of response.changes ?? []) {
       const row = rowOf(change);
-      if (!budget.admit(row.key)) {
-        return { page, more: true };
-      }
       const last = page.at(-1);
-      if (last?.id === row.id) {
+      const fits = budget.admit(row.key);
+      if (last?.id !== row.id) {
+        if (!fits || page.length === maxRows) return { page, cut: row };
+        page.push(row);
+      } else if (fits) {
         merge(last, row);
       } else {
-        page.push(row);
+        return cutShort();
       }
     }
-    more = Boolean(response.more);
+    if (response.more) return cutShort();
   }
-  return { page, more };
+  return { page };
 }
 
 /** @type {(change: KeyChange) => Change} */
@@ -168,8 +192,10 @@ function rowOf({ key, revision, version }) {
 
 /** @type {(row: Change, other: Change) => void} */
 function merge(row, { key, kind, bytes }) {
-  const directories = directoriesOf(row.key.slice(0, MAX_DIRECTORY_BYTES));
-  row.key = directories.filter((directory) => key.startsWith(directory)).at(-1) ?? "";
+  if (row.count === 1 || !key.startsWith(row.key)) {
+    const directories = directoriesOf(row.key.slice(0, MAX_DIRECTORY_BYTES));
+    row.key = directories.filter((directory) => key.startsWith(directory)).at(-1) ?? "";
+  }
   row.count++;
   row.kind = row.kind === kind ? kind : "Mixed";
   row.bytes = bytes === undefined ? row.bytes : num(row.bytes) + bytes;
@@ -183,9 +209,19 @@ const gap = (reason, after, last) => ({
   last,
 });
 
-/** @param {Tail["rows"]} rows */
-function newest(rows) {
-  // This leaves room for all that one poll fetches, and for the gap after it.
-  const budget = new KeyBudget(4 * MAX_KEY_BYTES);
-  return rows.slice(0, MAX_ROWS).filter((row) => budget.admit("key" in row ? row.key : ""));
+/**
+ * Drops the oldest rows if there are too many.
+ *
+ * @param {Tail["rows"]} rows
+ * @param {number} older
+ * @returns {Pick<Tail, "rows" | "older">}
+ */
+function newest(rows, older) {
+  const budget = new KeyBudget(MAX_COUNTED_KEY_BYTES);
+  const end = rows.findIndex(
+    (row, i) => i === MAX_ROWS || !budget.admit("key" in row ? row.key : ""),
+  );
+  if (end < 0) return { rows, older };
+  const dropped = rows[end];
+  return { rows: rows.slice(0, end), older: "gap" in dropped ? dropped.last : num(dropped.id) };
 }

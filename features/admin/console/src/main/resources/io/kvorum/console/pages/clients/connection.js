@@ -1,10 +1,11 @@
 import { Button } from "../../components/controls.js";
 import { ConfirmDialog, Dialog } from "../../components/dialog.js";
 import { KeyRange } from "../../components/key-range.js";
+import { Key } from "../../components/key.js";
 import { Badge } from "../../components/layout.js";
 import { toast } from "../../components/toast.js";
 import { call } from "../../lib/api.js";
-import { escapeText } from "../../lib/bytes.js";
+import { escapeText, fromBase64, trimCutCharacter } from "../../lib/bytes.js";
 import {
   formatBytes,
   formatCount,
@@ -17,6 +18,9 @@ import { href } from "../../lib/router.js";
 import { html, useState } from "../../vendor/preact.js";
 
 /** @import { Row } from "./page.js" */
+
+/** A member cuts off the bounds of a watch's range after this many bytes. */
+const MAX_BOUND_BYTES = 128;
 
 /** @param {{ connection?: Row, onClose: () => void, onDisconnected: () => void }} props */
 export function ConnectionDialog({ connection, onClose, onDisconnected }) {
@@ -59,16 +63,20 @@ function Details({ connection }) {
     Watches: watches.length
       ? [
           ...watches.map((watch) => html`<${Watch} watch=${watch} />`),
-          unlisted > 0 && `and ${formatCount(unlisted)} more`,
+          unlisted > 0 && `and ${formatCount(unlisted)} more, none of which is further behind`,
         ]
       : "none",
     Leases: leases.length
-      ? leases
-          .map(formatId)
-          .map(
-            (id) =>
-              html`<div><a class="mono" href=${href("leases", { lease: id })}>${id}</a></div>`,
-          )
+      ? [
+          ...leases
+            .map(formatId)
+            .map(
+              (id) =>
+                html`<div><a class="mono" href=${href("leases", { lease: id })}>${id}</a></div>`,
+            ),
+          connection.moreLeases &&
+            html`These are the most recently used. See <a href=${href("leases")}>all leases</a>.`,
+        ]
       : "none",
   };
   return html`
@@ -80,9 +88,14 @@ function Details({ connection }) {
 
 /** @param {{ watch: import("../../lib/messages.js").WatchInfo }} props */
 function Watch({ watch }) {
+  const [key, end] = [watch.key, watch.range_end].map(fromBase64);
   return html`
     <div class="row">
-      <${KeyRange} range=${watch} />
+      ${
+        Math.max(key.length, end.length) < MAX_BOUND_BYTES
+          ? html`<${KeyRange} range=${watch} />`
+          : html`<span><span class="hint">a range that starts with</span> <${Key} value=${trimCutCharacter(key)} />…</span>`
+      }
       ${num(watch.lag_revisions) > 0 && html`<${Badge} tone="warning">${plural(watch.lag_revisions, "revision")} behind<//>`}
     </div>
   `;

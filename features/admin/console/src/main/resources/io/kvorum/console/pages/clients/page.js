@@ -1,9 +1,9 @@
 import { Button } from "../../components/controls.js";
 import { Filter, filterOf, matchesFilter } from "../../components/filter.js";
 import { Badge, Card, PageHeader, Stats } from "../../components/layout.js";
+import { ShowMore, useLimit } from "../../components/show-more.js";
 import { Async, Denied, Empty, Notice } from "../../components/states.js";
 import { Table } from "../../components/table.js";
-import { call } from "../../lib/api.js";
 import { encodeText, escapeText } from "../../lib/bytes.js";
 import {
   formatBytes,
@@ -19,20 +19,22 @@ import { href, updateParams } from "../../lib/router.js";
 import { session } from "../../lib/session.js";
 import { html } from "../../vendor/preact.js";
 import { ConnectionDialog } from "./connection.js";
+import { loadClients, MAX_REPORTED_LEASES } from "./model.js";
 
 /** @import { Column } from "../../components/table.js" */
-/** @import { ClientsResponse, Connection, MemberClients } from "../../lib/messages.js" */
+/** @import { Connection, MemberClients } from "../../lib/messages.js" */
 /** @import { Params } from "../../lib/router.js" */
 
 /**
  * A connection or, with a `count`, the sum of a client's connections.
  *
- * @typedef {Connection & { member: string, count?: number }} Row
+ * @typedef {Connection & { member: string, count?: number, lagging: boolean, moreLeases: boolean }} Row
  */
 
+/** @typedef {{ revision: number, members: MemberClients[], notableLag: number }} Listing */
+
 const INTERVAL_MILLIS = 2000;
-const CONNECTIONS_PER_MEMBER = 1000;
-const MAX_ROWS = 200;
+const LISTED_ROWS = 200;
 
 // Under load, a healthy watch is often a few revisions behind.
 const MIN_NOTABLE_LAG = 100;
@@ -49,25 +51,36 @@ export function ClientsPage({ params }) {
 
 /** @param {{ params: Params }} props */
 function LiveClients({ params }) {
-  const query = usePoll(
-    (signal) => call("Clients", { limit: CONNECTIONS_PER_MEMBER }, { signal }),
-    [],
-    {
-      interval: INTERVAL_MILLIS,
-    },
-  );
+  const query = usePoll(load, [], { interval: INTERVAL_MILLIS, costly: true });
   return html`
     <${Async} query=${query} denied=${DENIED}>
-      ${(/** @type {ClientsResponse} */ { members }) =>
-        html`<${Clients} members=${members} params=${params} onChange=${query.refresh} />`}
+      ${(/** @type {Listing} */ listing) =>
+        html`<${Clients} ...${listing} params=${params} onChange=${query.refresh} />`}
     <//>
   `;
 }
 
-/** @param {{ members: MemberClients[], params: Params, onChange: () => void }} props */
-function Clients({ members, params, onChange }) {
+/**
+ * A few revisions can be megabytes, so a watch also lags if it still lacks a revision that existed at
+ * the previous poll.
+ *
+ * @type {import("../../lib/poll.js").Loader<Listing>}
+ */
+async function load(signal, previous) {
+  const { revision, members } = await loadClients(signal);
+  const written = Math.max(0, revision - (previous?.revision ?? -Infinity));
+  return { revision, members, notableLag: Math.min(MIN_NOTABLE_LAG, written + 1) };
+}
+
+/** @param {Listing & { params: Params, onChange: () => void }} props */
+function Clients({ members, notableLag, params, onChange }) {
   const rows = members.flatMap(({ member, connections = [] }) =>
-    connections.map((connection) => ({ ...connection, member: memberName(member) })),
+    connections.map((connection) => ({
+      ...connection,
+      member: memberName(member),
+      lagging: lagOf(connection) >= notableLag,
+      moreLeases: connection.leases?.length === MAX_REPORTED_LEASES,
+    })),
   );
   const total = sum(members, (member) => num(member.connection_count));
   const silent = members
@@ -80,12 +93,26 @@ function Clients({ members, params, onChange }) {
       value: formatCount(new Set(rows.map(hostOf)).size),
     },
     { label: "Watches", value: formatCount(sum(rows, (row) => num(row.watch_count))) },
-    { label: "Largest watch lag", value: plural(Math.max(0, ...rows.map(lagOf)), "revision") },
+    {
+      label: "Largest watch lag",
+      value: plural(
+        rows.reduce((lag, row) => Math.max(lag, lagOf(row)), 0),
+        "revision",
+      ),
+    },
   ];
   return html`
     ${silent.length > 0 && html`<${Notice} tone="warning">The clients of ${silent.join(", ")} are missing, because there was no response.<//>`}
+    ${
+      rows.length < total &&
+      html`
+      <${Notice} tone="warning">
+        The list and its figures leave out ${plural(total - rows.length, "connection")}, which changed while it was loading, or which an older member cannot list.
+      <//>
+    `
+    }
     <${Stats} items=${stats} />
-    <${Connections} rows=${rows} total=${total} filter=${filterOf(params)} params=${params} />
+    <${Connections} rows=${rows} filter=${filterOf(params)} params=${params} />
     ${
       params.connection &&
       html`
@@ -100,36 +127,37 @@ function Clients({ members, params, onChange }) {
   `;
 }
 
-/** @param {{ rows: Row[], total: number, filter: string, params: Params }} props */
-function Connections({ rows, total, filter, params }) {
+/** @param {{ rows: Row[], filter: string, params: Params }} props */
+function Connections({ rows, filter, params }) {
+  const [limit, showMore] = useLimit(LISTED_ROWS);
   const matching = rows.filter((row) =>
     matchesFilter([row.address, row.principal, row.user_agent, row.member].join("\n"), filter),
   );
   // Sorting by traffic would move the rows under the pointer.
-  const shown = (
+  const sorted = (
     params.client
       ? matching.filter((row) => clientOf(row) === params.client)
       : groupByClient(matching)
-  )
-    .sort(
-      (a, b) =>
-        Number(isLagging(b)) - Number(isLagging(a)) ||
-        (a.user_agent ?? "").localeCompare(b.user_agent ?? "") ||
-        num(a.id) - num(b.id),
-    )
-    .slice(0, MAX_ROWS);
-  const covered = sum(shown, (row) => row.count ?? 1);
+  ).sort(
+    (a, b) =>
+      Number(b.lagging) - Number(a.lagging) ||
+      Math.sign(num(b.load.writes)) - Math.sign(num(a.load.writes)) ||
+      (a.user_agent ?? "").localeCompare(b.user_agent ?? "") ||
+      num(a.id) - num(b.id),
+  );
+  const shown = sorted.slice(0, limit);
   const actions = html`
     ${params.client && html`<${Button} icon="chevron-left" href=${href("clients")}>All clients<//>`}
     <${Filter} label="Filter connections" value=${filter} />
   `;
   return html`
-    <${Card} title=${params.client ? "Connections" : "Connections by client"} note=${covered < total && `${formatCount(covered)} of ${formatCount(total)}`} actions=${actions} flush>
+    <${Card} title=${params.client ? "Connections" : "Connections by client"} note=${matching.length < rows.length && `${formatCount(matching.length)} of ${plural(rows.length, "connection")}`} actions=${actions} flush>
       ${
         shown.length > 0
           ? html`<${Table} label="Connections" columns=${columns(params)} rows=${shown} rowKey=${(/** @type {Row} */ row) => row.id} />`
           : html`<${Empty} icon="search" title="No connection matches" />`
       }
+      <${ShowMore} shown=${shown.length} total=${sorted.length} noun=${params.client ? "connection" : "client"} onMore=${showMore} />
     <//>
   `;
 }
@@ -159,6 +187,8 @@ function groupByClient(rows) {
     return {
       ...group[0],
       count: group.length,
+      lagging: group.some((row) => row.lagging),
+      moreLeases: group.some((row) => row.moreLeases),
       address: hostOf(group[0]),
       member: [...new Set(group.map((row) => row.member))].sort().join(", "),
       load: {
@@ -207,12 +237,17 @@ function columns(params) {
       secondary: true,
       cell: (row) => formatBytes(row.load.sent_bytes),
     },
-    { title: "Leases", numeric: true, secondary: true, cell: (row) => count(row.leases?.length) },
+    {
+      title: "Leases",
+      numeric: true,
+      secondary: true,
+      cell: (row) => [count(row.leases?.length), row.moreLeases && "+"],
+    },
     {
       title: "Watches",
       numeric: true,
       cell: (row) =>
-        html`${isLagging(row) && html`<${Badge} tone="warning">${formatCount(lagOf(row))} behind<//> `}${count(row.watch_count)}`,
+        html`${row.lagging && html`<${Badge} tone="warning">${formatCount(lagOf(row))} behind<//> `}${count(row.watch_count)}`,
     },
   ];
 }
@@ -222,12 +257,9 @@ function count(value) {
   return num(value) ? formatCount(value) : html`<span class="muted">–</span>`;
 }
 
-/** @type {(connection: Connection) => boolean} */
-const isLagging = (connection) => lagOf(connection) >= MIN_NOTABLE_LAG;
-
 /** @param {Connection} connection */
 function lagOf({ watches = [] }) {
-  return Math.max(0, ...watches.map((watch) => num(watch.lag_revisions)));
+  return watches.reduce((lag, watch) => Math.max(lag, num(watch.lag_revisions)), 0);
 }
 
 /**

@@ -1,6 +1,8 @@
-import { Breadcrumbs } from "../../components/key.js";
+import { Button, Field } from "../../components/controls.js";
+import { Breadcrumbs, isAbbreviated } from "../../components/key.js";
+import { escapeKey } from "../../lib/bytes.js";
 import { href } from "../../lib/router.js";
-import { html } from "../../vendor/preact.js";
+import { html, useState } from "../../vendor/preact.js";
 import { entryParams } from "./entry.js";
 
 /** @import { ComponentChildren } from "preact" */
@@ -25,9 +27,24 @@ export function EntryCard({ entry, hrefFor = keysHref, actions, children }) {
         <${Breadcrumbs} prefix=${entry.key} hrefFor=${link} />
         <div class="row">${actions}</div>
       </header>
-      <div class="card-body stack">${children}</div>
+      <div class="card-body stack">
+        ${isAbbreviated(entry.key) && html`<${FullName} name=${entry.key} />`}
+        ${children}
+      </div>
     </section>
   `;
+}
+
+/**
+ * A name can have a megabyte, so it is laid out only on request.
+ *
+ * @param {{ name: Bytes }} props
+ */
+function FullName({ name }) {
+  const [shown, setShown] = useState(false);
+  return shown
+    ? html`<${Field} label="Full name"><textarea class="input mono full-name" readonly value=${escapeKey(name)} /><//>`
+    : html`<div><${Button} small onClick=${() => setShown(true)}>Show the full name<//></div>`;
 }
 
 /**

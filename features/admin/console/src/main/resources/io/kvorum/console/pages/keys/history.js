@@ -1,7 +1,7 @@
 import { Button } from "../../components/controls.js";
 import { Icon } from "../../components/icon.js";
 import { Badge } from "../../components/layout.js";
-import { Author, Time } from "../../components/revision.js";
+import { Author, historyStart, Time } from "../../components/revision.js";
 import { Async, Empty, Notice } from "../../components/states.js";
 import { collect } from "../../lib/api.js";
 import { toBase64 } from "../../lib/bytes.js";
@@ -41,7 +41,7 @@ export function History({ name, params, ...secrecy }) {
     if (changes.length === 0) {
       return html`
         <${Empty} icon="history" title="No recorded changes">
-          ${retainedRevision > 0 && `The history before revision ${formatCount(retainedRevision)} is no longer retained.`}
+          ${retainedRevision > 0 && historyStart(retainedRevision)}
         <//>
       `;
     }
@@ -63,6 +63,7 @@ export function History({ name, params, ...secrecy }) {
         })}
       </ol>
       ${more && html`<div><${Button} small href=${older}>Older changes<//></div>`}
+      ${!more && retainedRevision > 0 && html`<p class="hint">${historyStart(retainedRevision)}</p>`}
     `;
   }
   return html`
@@ -99,7 +100,7 @@ function ChangeDetails({ name, change, retainedRevision, ...secrecy }) {
   const previous = revision > retainedRevision ? revision - 1 : undefined;
   return html`
     <div class="stack">
-      ${!previous && !isCreation && html`<${Notice}>The previous version is no longer retained.<//>`}
+      ${!previous && !isCreation && html`<${Notice}>The previous version is no longer available.<//>`}
       <${VersionDiff} name=${name} from=${previous} to=${revision} ...${secrecy} />
       <div class="row">
         <${Button} small icon="history" href=${href("time-travel", { key: name, revision })}>Open in time travel<//>

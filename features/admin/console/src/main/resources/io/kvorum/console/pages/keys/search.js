@@ -1,6 +1,6 @@
 import { Button, Checkbox, Form, Input } from "../../components/controls.js";
 import { Key } from "../../components/key.js";
-import { Card } from "../../components/layout.js";
+import { Badge, Card } from "../../components/layout.js";
 import { Empty, Notice } from "../../components/states.js";
 import { asApiError, stream } from "../../lib/api.js";
 import { decodeText, encodeText, fromBase64, toBase64 } from "../../lib/bytes.js";
@@ -46,6 +46,7 @@ export function Search({ params }) {
     ignore_case: !params.case,
     scope: params.names ? "KEYS_ONLY" : "KEYS_AND_VALUES",
     limit: MAX_MATCHES,
+    skip_slow: true,
   };
   const placeholder = params.prefix ? "Search this directory" : "Search all keys and values";
   return html`
@@ -62,18 +63,36 @@ export function Search({ params }) {
             )}
           </div>
         <//>
-        ${pattern && html`<${Results} key=${submissions + JSON.stringify(request)} request=${request} />`}
+        ${pattern && html`<${Pages} key=${submissions + JSON.stringify(request)} request=${request} />`}
       </div>
     <//>
+  `;
+}
+
+/** @param {{ request: object }} props */
+function Pages({ request }) {
+  const [after, setAfter] = useState("");
+  const span = after ? { key: toBase64(`${after}\0`), range_end: toBase64("\0") } : undefined;
+  return html`
+    ${
+      after &&
+      html`
+      <div class="toolbar">
+        <span class="hint truncate">After <${Key} value=${after} /></span>
+        <${Button} small onClick=${() => setAfter("")}>First matches<//>
+      </div>
+    `
+    }
+    <${Results} key=${after} request=${{ ...request, span }} onNext=${setAfter} />
   `;
 }
 
 /**
  * Runs one search, and cancels it when it is unmounted.
  *
- * @param {{ request: object }} props
+ * @param {{ request: object, onNext: (after: import("../../lib/bytes.js").Bytes) => void }} props
  */
-function Results({ request }) {
+function Results({ request, onNext }) {
   const controller = useMemo(() => new AbortController(), []);
   const [matches, setMatches] = useState(/** @type {SearchMatch[]} */ ([]));
   const [end, setEnd] = useState(
@@ -105,7 +124,10 @@ function Results({ request }) {
     return () => controller.abort();
   }, []);
 
-  const count = plural(matches.length, "match", "matches");
+  const unknown = matches.filter((match) => match.timed_out && !match.key_matches).length;
+  const count =
+    plural(matches.length - unknown, "match", "matches") +
+    (unknown > 0 ? `, and ${plural(unknown, "key")} not searched` : "");
   if (end?.error && matches.length === 0) {
     return html`<${Notice} tone="danger">${end.error.message}<//>`;
   }
@@ -115,10 +137,10 @@ function Results({ request }) {
   return html`
     <div class="toolbar">
       <span class="hint" role="status">
-        ${!end ? `Searching… ${count} so far` : end.stopped ? `Stopped after ${count}` : count}
-        ${end?.more && " shown. Narrow the search to see the rest."}
+        ${!end ? `Searching… ${count} so far` : end.stopped ? `Stopped after ${count}` : count}${end?.more && ", and there are more"}
       </span>
       ${!end && html`<${Button} small onClick=${() => controller.abort()}>Stop<//>`}
+      ${end?.more && html`<${Button} small onClick=${() => onNext(fromBase64(matches.at(-1)?.key))}>Next matches<//>`}
     </div>
     ${end?.error && html`<${Notice} tone="danger">The search is incomplete. ${end.error.message}<//>`}
     <ul class="matches" aria-label="Matches">
@@ -134,6 +156,7 @@ function Match({ match }) {
   return html`
     <li>
       <a href=${href("keys", { key })}><${Key} value=${key} /></a>
+      ${match.timed_out && html`<p class="muted"><${Badge} tone="warning">Not searched<//> Matching it took too long. Open it, or simplify the pattern.</p>`}
       ${match.excerpt && html`<p class="mono muted">${visible(before)}<mark>${visible(found)}</mark>${visible(after)}</p>`}
     </li>
   `;

@@ -1,9 +1,9 @@
-import { call } from "../../lib/api.js";
 import { formatId, num } from "../../lib/format.js";
 import { usePoll } from "../../lib/poll.js";
 import { href } from "../../lib/router.js";
 import { session } from "../../lib/session.js";
 import { html } from "../../vendor/preact.js";
+import { loadClients } from "../clients/model.js";
 
 /** @import { Connection, Int64 } from "../../lib/messages.js" */
 
@@ -11,7 +11,6 @@ import { html } from "../../vendor/preact.js";
 
 // Every member takes part in the call, and the audit log records it.
 const INTERVAL_MILLIS = 10_000;
-const CONNECTIONS_PER_MEMBER = 1000;
 
 /**
  * Looks up the connections through which leases were granted or renewed. It finds none if the client
@@ -36,7 +35,7 @@ export function useLeaseClients(leases) {
  * @param {AbortSignal} signal
  */
 async function loadConnections(signal) {
-  const { members } = await call("Clients", { limit: CONNECTIONS_PER_MEMBER }, { signal });
+  const { members } = await loadClients(signal);
   return members
     .flatMap(({ connections = [] }) => connections)
     .sort((a, b) => num(a.age_millis) - num(b.age_millis));

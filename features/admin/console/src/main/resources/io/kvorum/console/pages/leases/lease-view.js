@@ -1,5 +1,6 @@
 import { Card, PageHeader, Stats } from "../../components/layout.js";
 import { PrefixFilter } from "../../components/prefix-filter.js";
+import { ShowMore, useLimit } from "../../components/show-more.js";
 import { Async, Empty } from "../../components/states.js";
 import { Table } from "../../components/table.js";
 import { parentPrefix } from "../../lib/bytes.js";
@@ -21,16 +22,17 @@ const INTERVAL_MILLIS = 2000;
 
 /** @param {{ id: import("../../lib/messages.js").Int64, prefix: Bytes }} props */
 export function LeaseView({ id, prefix }) {
+  const [limit, showMore] = useLimit(LISTED_KEYS);
   /** @type {import("../../lib/poll.js").Query<Lease[]>} */
   const query = usePoll(
     async (signal, previous = []) =>
-      (await loadLeases({ id, prefix, key_limit: LISTED_KEYS }, previous, signal)).leases,
-    [id, prefix],
+      (await loadLeases({ id, prefix, key_limit: limit }, previous, signal)).leases,
+    [id, prefix, limit],
     { interval: INTERVAL_MILLIS, costly: true, keepData: true },
   );
   const contentOf = (/** @type {Lease[]} */ [lease]) =>
     lease
-      ? html`<${Details} lease=${lease} prefix=${prefix} />`
+      ? html`<${Details} lease=${lease} prefix=${prefix} limit=${limit} onMore=${showMore} />`
       : html`<${Card}><${Empty} icon="history" title="No such lease">It has expired, was revoked, or never existed.<//><//>`;
   return html`
     <${PageHeader} title="Lease ${formatId(id)}">
@@ -41,8 +43,13 @@ export function LeaseView({ id, prefix }) {
   `;
 }
 
-/** @param {{ lease: Lease, prefix: Bytes }} props */
-function Details({ lease: { id, ttl, holder, keys, keyCount, hasOtherKeys }, prefix }) {
+/** @param {{ lease: Lease, prefix: Bytes, limit: number, onMore: () => void }} props */
+function Details({
+  lease: { id, ttl, holder, keys, keyCount, hasOtherKeys },
+  prefix,
+  limit,
+  onMore,
+}) {
   const others = prefix
     ? "Not counting keys outside the prefix"
     : "Not counting keys that you may not read";
@@ -83,6 +90,12 @@ function Details({ lease: { id, ttl, holder, keys, keyCount, hasOtherKeys }, pre
         keys.length > 0
           ? html`<${Table} label="Keys of the lease" columns=${columns} rows=${keys} rowKey=${String} />`
           : html`<${Empty} icon="key" title="No keys" />`
+      }
+      ${
+        // A response has room for only so many bytes of keys.
+        keys.length < limit
+          ? note && html`<p class="list-end">To see the other keys, filter by a prefix.</p>`
+          : html`<${ShowMore} shown=${keys.length} total=${keyCount} noun="key" onMore=${onMore} />`
       }
     <//>
   `;

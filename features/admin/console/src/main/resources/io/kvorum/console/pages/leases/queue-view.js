@@ -1,6 +1,7 @@
 import { Key } from "../../components/key.js";
 import { Badge, Card, PageHeader } from "../../components/layout.js";
 import { Author, Time } from "../../components/revision.js";
+import { ShowMore, useLimit } from "../../components/show-more.js";
 import { Async, Empty } from "../../components/states.js";
 import { Table } from "../../components/table.js";
 import { formatCount, plural } from "../../lib/format.js";
@@ -32,10 +33,11 @@ const HOW_RECOGNIZED = {
 
 /** @param {{ prefix: Bytes }} props */
 export function QueueView({ prefix }) {
+  const [limit, showMore] = useLimit(LISTED_CONTENDERS);
   /** @type {import("../../lib/poll.js").Query<TimedQueue>} */
   const query = usePoll(
-    (signal, previous) => load(prefix, previous?.rows ?? [], signal),
-    [prefix],
+    (signal, previous) => load(prefix, limit, previous?.rows ?? [], signal),
+    [prefix, limit],
     {
       interval: INTERVAL_MILLIS,
       costly: true,
@@ -53,16 +55,17 @@ export function QueueView({ prefix }) {
     <//>
     <${Card} flush title="Queue" note=${queue && summaryOf(queue)}>
       <${Async} query=${query} denied="To see a queue, you must be allowed to read all of its keys.">${tableOf}<//>
+      ${queue && html`<${ShowMore} shown=${queue.front.length} total=${queue.length} noun="contender" onMore=${showMore} />`}
     <//>
     ${queue && html`<p class="hint">The oldest key comes first. ${HOW_RECOGNIZED[queue.kind]}</p>`}
   `;
 }
 
-/** @type {(prefix: Bytes, previous: Row[], signal: AbortSignal) => Promise<TimedQueue>} */
-async function load(prefix, previous, signal) {
-  const named = await loadQueue(prefix, LISTED_CONTENDERS, previous, signal);
+/** @type {(prefix: Bytes, limit: number, previous: Row[], signal: AbortSignal) => Promise<TimedQueue>} */
+async function load(prefix, limit, previous, signal) {
+  const named = await loadQueue(prefix, limit, previous, signal);
   const outer = await enclosingSemaphore(named, previous, signal);
-  const queue = outer ? await loadQueue(outer.prefix, LISTED_CONTENDERS, previous, signal) : named;
+  const queue = outer ? await loadQueue(outer.prefix, limit, previous, signal) : named;
   const rows = queue.front.map(async (contender, i) => {
     const { lease } = contender;
     const ttl = lease
@@ -76,13 +79,11 @@ async function load(prefix, previous, signal) {
 /** @param {Queue} queue */
 function summaryOf(queue) {
   const holders = holderCount(queue);
-  const shown =
-    queue.length > queue.front.length ? `; the first ${queue.front.length} are shown` : "";
   const permits =
     queue.kind === "Semaphore"
       ? `${formatCount(holders)} of ${plural(queue.permits, "permit")} taken, `
       : "";
-  return `${permits}${formatCount(queue.length - holders)} waiting${shown}`;
+  return `${permits}${formatCount(queue.length - holders)} waiting`;
 }
 
 /**

@@ -7,6 +7,7 @@ import { call } from "../../lib/api.js";
 import { formatCount, formatId, plural } from "../../lib/format.js";
 import { useWritable } from "../../lib/permissions.js";
 import { usePoll } from "../../lib/poll.js";
+import { href } from "../../lib/router.js";
 import { html, useState } from "../../vendor/preact.js";
 import { loadLeases } from "./leases.js";
 
@@ -51,17 +52,20 @@ function RevokeDialog({ id, onRevoked, onClose }) {
       onConfirm=${revoke}
       onClose=${onClose}
     >
-      <${Async} query=${query}>${consequences}<//>
+      <${Async} query=${query}>${(/** @type {Lease[]} */ leases) => consequences(leases, onClose)}<//>
     <//>
   `;
 }
 
-/** @param {Lease[]} leases */
-function consequences([lease]) {
+/**
+ * @param {Lease[]} leases
+ * @param {() => void} onClose
+ */
+function consequences([lease], onClose) {
   if (!lease) {
     return html`<p>The lease has already ended.</p>`;
   }
-  const { keys, keyCount, hasOtherKeys } = lease;
+  const { id, keys, keyCount, hasOtherKeys } = lease;
   return html`
     <p>
       This deletes <strong>${hasOtherKeys && "more than "}${plural(keyCount, "key")}</strong>.${" "}
@@ -72,7 +76,7 @@ function consequences([lease]) {
       html`
       <ul class="key-sample">
         ${keys.map((key) => html`<li class="truncate"><${Key} value=${key} /></li>`)}
-        ${keyCount > keys.length && html`<li class="muted">and ${formatCount(keyCount - keys.length)} more</li>`}
+        ${keyCount > keys.length && html`<li class="muted">and <a href=${href("leases", { lease: formatId(id) })} onClick=${onClose}>${formatCount(keyCount - keys.length)} more</a></li>`}
       </ul>
     `
     }

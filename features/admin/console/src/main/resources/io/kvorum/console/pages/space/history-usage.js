@@ -1,5 +1,6 @@
 import { Key } from "../../components/key.js";
 import { Card, Meter } from "../../components/layout.js";
+import { ShowMore, useLimit } from "../../components/show-more.js";
 import { Table } from "../../components/table.js";
 import { call } from "../../lib/api.js";
 import { escapeText, fromBase64, toBase64 } from "../../lib/bytes.js";
@@ -14,7 +15,11 @@ import { spaceHref } from "./part.js";
 
 /** @typedef {{ id: string, name: import("preact").ComponentChildren, bytes: number }} Row */
 
-const MAX_ROWS = 5;
+const LISTED_ROWS = 5;
+
+/** The most that the server ranks. */
+const MAX_RANKED = 100;
+
 const MAX_SKIPPED_LEVELS = 8;
 
 /**
@@ -55,6 +60,8 @@ export function HistoryUsage({ prefix, metric, refreshes }) {
 
 /** @param {{ subject: string, rows: Row[], total: number }} props */
 function Ranking({ subject, rows, total }) {
+  const [limit, showMore] = useLimit(LISTED_ROWS);
+  const unranked = total - rows.reduce((sum, { bytes }) => sum + bytes, 0);
   const title = `History by ${subject.toLowerCase()}`;
   /** @type {import("../../components/table.js").Column<Row>[]} */
   const columns = [
@@ -71,7 +78,9 @@ function Ranking({ subject, rows, total }) {
   ];
   return html`
     <${Card} flush title=${title} note="Estimated, of ${formatBytes(total)}">
-      <${Table} label=${title} columns=${columns} rows=${rows.slice(0, MAX_ROWS)} rowKey=${(/** @type {Row} */ { id }) => id} />
+      <${Table} label=${title} columns=${columns} rows=${rows.slice(0, limit)} rowKey=${(/** @type {Row} */ { id }) => id} />
+      <${ShowMore} shown=${limit} total=${rows.length} noun="source" onMore=${showMore} />
+      ${rows.length === MAX_RANKED && html`<p class="list-end">Only the ${MAX_RANKED} largest are ranked. Any others have caused ${formatBytes(Math.max(0, unranked))}.</p>`}
     <//>
   `;
 }

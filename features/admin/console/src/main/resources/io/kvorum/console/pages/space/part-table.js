@@ -2,6 +2,7 @@ import { Icon } from "../../components/icon.js";
 import { Meter } from "../../components/layout.js";
 import { Table } from "../../components/table.js";
 import { formatBytes, formatCount, formatPercent } from "../../lib/format.js";
+import { href } from "../../lib/router.js";
 import { html } from "../../vendor/preact.js";
 import { partHref, PartName } from "./part.js";
 
@@ -18,7 +19,7 @@ export function PartTable({ breakdown: { prefix, parts, metric, total } }) {
     const icon = part.kind === "directory" ? "folder" : "file";
     return target
       ? html`<a href=${target}><${Icon} name=${icon} /> ${name}</a>`
-      : html`<span class="muted">${name}</span>`;
+      : html`<a href=${href("keys", { prefix: part.key })}>${name}</a>`;
   }
 
   /** @type {import("../../components/table.js").Column<Part>[]} */

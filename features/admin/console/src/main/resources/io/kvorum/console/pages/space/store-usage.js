@@ -1,5 +1,5 @@
 import { Stats } from "../../components/layout.js";
-import { call } from "../../lib/api.js";
+import { asApiError, call } from "../../lib/api.js";
 import { formatBytes, formatDuration, formatPercent, num, plural } from "../../lib/format.js";
 import { useHealth } from "../../lib/health.js";
 import { usePoll } from "../../lib/poll.js";
@@ -47,14 +47,14 @@ export function StoreUsage() {
  * @param {import("../../lib/messages.js").StoreUsage | undefined} store
  */
 function useUndoReach(store) {
-  const { data } = usePoll((signal) => call("Revisions", {}, { signal }), [], {
+  const { data } = usePoll(loadReach, [], {
     interval: INTERVAL_MILLIS,
   });
   const now = useHealth().data?.report.time_millis; // the browser's clock can differ
   if (!data) {
     return undefined;
   }
-  const { revision, time_millis } = data.oldest;
+  const { revision, time_millis, isCurrent } = data;
   const label = "Undo reaches back";
   const bytes = store?.undo_window_bytes;
   const size = num(bytes) > 0 ? `, with ${formatBytes(bytes)} outside the quota` : "";
@@ -67,5 +67,32 @@ function useUndoReach(store) {
         value: formatDuration(num(now) - num(time_millis)),
         note: `To revision ${revision}${size}`,
       }
-    : { label, value: `To revision ${revision}`, note: `Of unknown age${size}` };
+    : {
+        label,
+        value: `To revision ${revision}`,
+        note: `${isCurrent ? "No changes since" : "Of unknown age"}${size}`,
+      };
+}
+
+/**
+ * Returns the oldest revision, with the time of the change after it: that is the oldest one that can
+ * be undone, and the one whose age `doctor` reports.
+ *
+ * @param {AbortSignal} signal
+ * @returns {Promise<{ revision: string, time_millis?: string, isCurrent?: boolean }>}
+ */
+async function loadReach(signal) {
+  const {
+    oldest: { revision },
+    current,
+  } = await call("Revisions", {}, { signal });
+  if (revision === current.revision) return { revision, isCurrent: true };
+  try {
+    const selectors = [{ revision: num(revision) + 1 }];
+    const { revisions } = await call("Revisions", { selectors }, { signal });
+    return { revision, time_millis: revisions?.[0].time_millis };
+  } catch (error) {
+    if (asApiError(error).kind !== "out-of-range") throw error;
+    return loadReach(signal); // The history was trimmed between the calls.
+  }
 }

@@ -1,4 +1,4 @@
-import { escapeKey } from "../../lib/bytes.js";
+import { abbreviateKey } from "../../lib/bytes.js";
 import { hierarchy, treemap, treemapSquarify } from "../../vendor/d3-hierarchy/index.js";
 import { html, useLayoutEffect, useRef, useState } from "../../vendor/preact.js";
 import { partHref, PartName } from "./part.js";
@@ -16,7 +16,7 @@ const MIN_LABELED = { width: 42, height: 24 };
 const MIN_WITH_SIZE = { width: 68, height: 42 };
 const MIN_EXPANDED = { width: 130, height: 80 };
 
-const MAX_TOOLTIP_BYTES = 200;
+const MAX_TOOLTIP_CHARACTERS = 200;
 
 /**
  * Draws each part with an area in proportion to its size. It is for the pointer only: the table
@@ -51,7 +51,7 @@ function Tile({ box: { part, ...style }, parent, metric }) {
       : [];
   const size = formatUsage(part.usage, metric);
   const target = partHref(part, metric);
-  const tooltip = target ? `${escapeKey(part.key.slice(0, MAX_TOOLTIP_BYTES))}\n${size}` : size;
+  const tooltip = target ? `${abbreviateKey(part.key, MAX_TOOLTIP_CHARACTERS)}\n${size}` : size;
   return html`
     <div class="tile tile-${part.kind} ${inner.length > 0 ? "expanded" : ""}" style=${style}>
       <a href=${target} tabindex="-1" title=${tooltip}>

@@ -3,12 +3,12 @@ import { Key } from "../../components/key.js";
 import { Badge } from "../../components/layout.js";
 import { Async, Empty } from "../../components/states.js";
 import { Table } from "../../components/table.js";
-import { formatBytes, formatCount, plural } from "../../lib/format.js";
+import { formatBytes, formatCount } from "../../lib/format.js";
 import { useLoad } from "../../lib/poll.js";
 import { href, updateParams } from "../../lib/router.js";
-import { html } from "../../vendor/preact.js";
+import { html, useState } from "../../vendor/preact.js";
 import { EntryCard } from "../keys/entry-card.js";
-import { loadDifferences } from "./differences.js";
+import { countDifferences, listDifferences } from "./differences.js";
 import { RollbackButton } from "./rollback/dialog.js";
 
 /** @import { Bytes } from "../../lib/bytes.js" */
@@ -51,17 +51,16 @@ export function DirectoryThen({ entry, revision, params, hrefFor }) {
 /** @param {{ prefix: Bytes, revision: number, only?: string }} props */
 function Differences({ prefix, revision, only = "" }) {
   const query = useLoad(
-    (signal) => loadDifferences(prefix, revision, { limit: MAX_COUNTED, keep: MAX_LISTED, signal }),
+    (signal) => countDifferences(prefix, revision, { limit: MAX_COUNTED, signal }),
     [prefix, revision],
   );
 
   /** @param {NonNullable<typeof query.data>} result */
-  function content({ differences, counts, comparedWith, more }) {
+  function content({ counts, comparedWith, more }) {
     const options = Object.entries(KINDS).map(([kind, { label }]) => ({
       value: kind,
       label: `${label} ${formatCount(counts[/** @type {Kind} */ (kind)])}${more ? "+" : ""}`,
     }));
-    const rows = differences.filter(({ kind }) => !only || kind === only).slice(0, MAX_LISTED);
     return html`
       <div class="toolbar">
         <${Segmented}
@@ -75,17 +74,42 @@ function Differences({ prefix, revision, only = "" }) {
           <${Button} small onClick=${query.refresh}>Refresh<//>
         </span>
       </div>
+      ${more && html`<p class="hint">Only the first ${formatCount(MAX_COUNTED)} differences are counted. The preview of a rollback counts them all.</p>`}
+      <${Pages} key="${only}:${comparedWith}" prefix=${prefix} revision=${revision} to=${comparedWith} only=${only} />
+    `;
+  }
+  return html`<${Async} query=${query}>${content}<//>`;
+}
+
+/** @param {{ prefix: Bytes, revision: number, to: number, only: string }} props */
+function Pages({ prefix, revision, to, only }) {
+  const [starts, setStarts] = useState(/** @type {Bytes[]} */ ([]));
+  const query = useLoad(
+    (signal) =>
+      listDifferences(prefix, revision, {
+        to,
+        only,
+        start: starts.at(-1),
+        limit: MAX_LISTED,
+        signal,
+      }),
+    [starts],
+  );
+
+  /** @param {NonNullable<typeof query.data>} page */
+  function content({ differences, next }) {
+    if (differences.length === 0) {
+      return html`<${Empty} icon="ok" title=${only ? "No such differences" : "No differences since this revision"} />`;
+    }
+    return html`
+      <div class="bleed"><${DifferenceTable} prefix=${prefix} revision=${revision} rows=${differences} /></div>
       ${
-        rows.length > 0
-          ? html`<div class="bleed"><${DifferenceTable} prefix=${prefix} revision=${revision} rows=${rows} /></div>`
-          : html`<${Empty} icon="ok" title=${only ? "No such differences" : "No differences since this revision"} />`
-      }
-      ${
-        (more || rows.length === MAX_LISTED) &&
+        (next || starts.length > 0) &&
         html`
-        <p class="hint">
-          At most ${plural(MAX_LISTED, "key")} are listed, and ${formatCount(MAX_COUNTED)} counted. Select a smaller directory to see others.
-        </p>
+        <div class="list-end">
+          ${starts.length > 0 && html`<${Button} small onClick=${() => setStarts(starts.slice(0, -1))}>Previous keys<//>`}
+          ${next && html`<${Button} small onClick=${() => setStarts([...starts, next])}>Next keys<//>`}
+        </div>
       `
       }
     `;

@@ -1,5 +1,6 @@
 import { Button } from "../../components/controls.js";
 import { Card, PageHeader } from "../../components/layout.js";
+import { historyStart } from "../../components/revision.js";
 import { Async, Empty } from "../../components/states.js";
 import { formatCount, num } from "../../lib/format.js";
 import { href, navigate } from "../../lib/router.js";
@@ -53,7 +54,7 @@ export function TimeTravelPage({ params }) {
 function Snapshot({ params, revision }) {
   const entry = selectedEntry(params);
   const rollbacks = useStore(endedRollbacks);
-  const markOf = useMarks(revision, rollbacks);
+  const { markOf, tooMany } = useMarks(revision, rollbacks);
   /** @param {Entry} entry */
   const paramsFor = (entry) => ({ ...entryParams(entry), revision });
   /** @param {Entry} entry */
@@ -69,6 +70,7 @@ function Snapshot({ params, revision }) {
         params=${params}
         hrefFor=${hrefFor}
       />
+      ${tooMany && html`<p class="hint">The differences since this revision are too many to mark in the tree. Select a directory to list its own.</p>`}
     <//>
   `;
 }
@@ -80,8 +82,8 @@ function Compacted({ params, revision, oldest }) {
   `;
   return html`
     <${Card}>
-      <${Empty} icon="history" title="Revision ${formatCount(revision)} is no longer retained" action=${action}>
-        The history now starts at revision ${formatCount(oldest)}.
+      <${Empty} icon="history" title="Revision ${formatCount(revision)} is no longer available" action=${action}>
+        ${historyStart(oldest)}
       <//>
     <//>
   `;

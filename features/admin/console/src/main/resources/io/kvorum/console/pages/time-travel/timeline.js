@@ -5,6 +5,7 @@ import { formatCount, formatTime, num } from "../../lib/format.js";
 import { useLoad, usePoll } from "../../lib/poll.js";
 import { updateParams } from "../../lib/router.js";
 import { html, useLayoutEffect, useState } from "../../vendor/preact.js";
+import { entryId } from "../keys/entry.js";
 import { ChangeMarks } from "./change-marks.js";
 import { GoToTime } from "./go-to-time.js";
 
@@ -64,7 +65,7 @@ export function Timeline({ history, revision, entry }) {
           <${Button} disabled=${!position} onClick=${() => moveTo(current)}>Now<//>
         </div>
       </div>
-      <${ChangeMarks} entry=${entry} oldest=${oldest} current=${current} onMove=${moveTo} />
+      <${ChangeMarks} key=${entryId(entry)} entry=${entry} oldest=${oldest} current=${current} onMove=${moveTo} />
       <input
         type="range"
         aria-label="Revision"

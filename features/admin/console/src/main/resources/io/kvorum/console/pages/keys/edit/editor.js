@@ -114,6 +114,7 @@ function EditForm({ subject, naming, name, base, value, revealed, onClose }) {
           name=${key}
           bytes=${reviewed}
           edit=${edit}
+          naming=${naming}
           revealed=${revealed}
           onConflict=${(/** @type {Stored} */ base) => update({ base, conflict: true })}
           onSaved=${() => close(key)}

@@ -20,10 +20,20 @@ import { readStored, writeGuarded } from "./stored.js";
 /**
  * Shows what saving will change, and saves. After a conflict, it compares with the newer version.
  *
- * @param {{ name: Bytes, bytes: Bytes, edit: import("./use-edit.js").Edit, revealed?: boolean,
- *   onConflict: (current: Stored) => void, onSaved: () => void, onClose: () => void }} props
+ * @param {{ name: Bytes, bytes: Bytes, edit: import("./use-edit.js").Edit, naming?: boolean,
+ *   revealed?: boolean, onConflict: (current: Stored) => void, onSaved: () => void,
+ *   onClose: () => void }} props `naming` means that the user is creating a key
  */
-export function ReviewDialog({ name, bytes, edit, revealed, onConflict, onSaved, onClose }) {
+export function ReviewDialog({
+  name,
+  bytes,
+  edit,
+  naming,
+  revealed,
+  onConflict,
+  onSaved,
+  onClose,
+}) {
   const { base, conflict, draft } = edit;
   const exists = base.modRevision > 0;
   const [shown, setShown] = useState(revealed);
@@ -62,7 +72,7 @@ export function ReviewDialog({ name, bytes, edit, revealed, onConflict, onSaved,
         <${Key} value=${name} />
         <span class="muted"> · ${formatBytes(bytes.length)}${base.leased && " · keeps its lease"}</span>
       </p>
-      ${conflict && html`<${Notice} tone="danger">${conflictMessage(exists)}<//>`}
+      ${conflict && html`<${Notice} tone="danger">${conflictMessage(exists, naming)}<//>`}
       ${breaksJson && html`<${Notice} tone="warning">The stored value is valid JSON, but the new one is not.<//>`}
       ${
         base.secret && !shown
@@ -88,8 +98,14 @@ function comparableTexts(before, after, hex) {
     : [text, decodeText(after)];
 }
 
-/** @param {boolean} exists */
-function conflictMessage(exists) {
+/**
+ * @param {boolean} exists
+ * @param {boolean} [naming]
+ */
+function conflictMessage(exists, naming) {
+  if (exists && naming) {
+    return "Not saved: a key with this name already exists. Your text is intact, and the diff now compares it with the stored value.";
+  }
   return exists
     ? "Not saved: someone else has written this key in the meantime. Your text is intact, and the diff now compares it with their value."
     : "Not saved: the key has been deleted in the meantime. You can create it again with your text, but without a lease.";

@@ -9,9 +9,11 @@ import { useState } from "../../../vendor/preact.js";
  * @property {boolean} [conflict] the base is newer than the version that the user started from
  */
 
-const MAX_UNSAVED_EDITS = 8;
-
-/** @type {Map<string, Edit>} oldest first */
+/**
+ * Only typing adds to these, so they need no limit, which would have to discard someone's work.
+ *
+ * @type {Map<string, Edit>}
+ */
 const unsaved = new Map();
 
 addEventListener("beforeunload", (event) => {
@@ -34,7 +36,6 @@ export function useEdit(subject, start) {
   function update(changes) {
     const next = { ...edit, ...changes };
     unsaved.set(id, next);
-    if (unsaved.size > MAX_UNSAVED_EDITS) unsaved.delete([...unsaved.keys()][0]);
     setEdit(next);
   }
 

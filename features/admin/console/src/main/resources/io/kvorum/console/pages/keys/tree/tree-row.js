@@ -5,7 +5,7 @@ import { html, useMemo } from "../../../vendor/preact.js";
 
 /** @import { ChildRow, Row } from "./tree-model.js" */
 
-const MAX_NAME_BYTES = 120;
+const MAX_NAME_CHARACTERS = 120;
 
 const PAGING_LABELS = {
   first: "Back to the start",
@@ -52,7 +52,7 @@ function childContent({ key, parent, directory, expanded, keys, bytes }, mark) {
       <${Icon} name=${directory ? (expanded ? "chevron-down" : "chevron-right") : "file"} />
     </span>
     <span class="truncate">
-      ${name ? html`<${Key} value=${name} max=${MAX_NAME_BYTES} />` : html`<i>(the prefix itself)</i>`}
+      ${name ? html`<${Key} value=${name} max=${MAX_NAME_CHARACTERS} />` : html`<i>(the prefix itself)</i>`}
     </span>
     ${mark && html` <span class="tree-mark ${mark}">${mark}</span>`}
     ${" "}<span class="tree-usage">${usage.filter(Boolean).join(" · ")}</span>

@@ -1,5 +1,6 @@
 import { Button, Checkbox } from "../../../components/controls.js";
 import { ConfirmDialog } from "../../../components/dialog.js";
+import { useLimit } from "../../../components/show-more.js";
 import { Async, Notice } from "../../../components/states.js";
 import { formatCount, formatTime, plural } from "../../../lib/format.js";
 import { useWritable } from "../../../lib/permissions.js";
@@ -8,7 +9,14 @@ import { useStore } from "../../../lib/store.js";
 import { html, useState } from "../../../vendor/preact.js";
 import { findDeletion, namespaceKey } from "./namespace.js";
 import { Actions, Scope, Totals, undoneRevisions } from "./report.js";
-import { previewRollback, rollback, startRollback, writtenKeys } from "./run.js";
+import {
+  isUnfinished,
+  previewRollback,
+  REPORTED_KEYS,
+  rollback,
+  startRollback,
+  writtenKeys,
+} from "./run.js";
 
 /** @import { Report, Target } from "./run.js" */
 
@@ -17,6 +25,8 @@ import { previewRollback, rollback, startRollback, writtenKeys } from "./run.js"
  *
  * @typedef {Pick<Target, "scope" | "until"> & { revision?: number }} Plan
  */
+
+/** @typedef {{ target: Target, preview: Report }} Result */
 
 /** @param {{ plan: Plan, disabled?: boolean, children?: string }} props */
 export function RollbackButton({ plan, disabled, children = "Roll back" }) {
@@ -41,6 +51,7 @@ export function RollbackButton({ plan, disabled, children = "Roll back" }) {
 export function RollbackDialog({ plan, onClose }) {
   const [{ scope, revision = 0, until }] = useState(plan);
   const [includeLeased, setIncludeLeased] = useState(false);
+  const [listed, listMore] = useLimit(REPORTED_KEYS);
   const query = useLoad(
     async (signal) => {
       const span =
@@ -48,13 +59,14 @@ export function RollbackDialog({ plan, onClose }) {
           ? await findDeletion(scope.namespace, until, signal)
           : { revision, until };
       const target = { scope, ...span, includeLeased };
-      return { target, preview: await previewRollback(target, signal) };
+      return { target, preview: await previewRollback(target, listed, signal) };
     },
-    [includeLeased],
+    [includeLeased, listed],
   );
   const { target, preview } = query.data ?? {};
   const count = preview?.summary.state === "COMPLETE" ? writtenKeys(preview.summary) : 0;
-  const isBusy = Boolean(useStore(rollback)?.stop);
+  const latest = useStore(rollback);
+  const isBusy = Boolean(latest?.stop);
   const [verb, subject] =
     "namespace" in scope
       ? ["Undo", `the deletion of ${scope.namespace}`]
@@ -76,14 +88,18 @@ export function RollbackDialog({ plan, onClose }) {
       onClose=${onClose}
     >
       ${isBusy && html`<${Notice} tone="warning">Another rollback is still running.<//>`}
-      <${Async} query=${query}>${describe}<//>
+      ${!isBusy && latest && isUnfinished(latest) && html`<${Notice} tone="warning">Another rollback stopped before it was complete. This one takes its place, so resume that first.<//>`}
+      <${Async} query=${query}>${(/** @type {Result} */ result) => describe(result, listMore)}<//>
       <${Checkbox} checked=${includeLeased} onValue=${setIncludeLeased}>Include keys with a lease, such as sessions. A lock is never restored.<//>
     <//>
   `;
 }
 
-/** @param {{ target: Target, preview: Report }} result */
-function describe({ target, preview: { summary, actions, millis } }) {
+/**
+ * @param {Result} result
+ * @param {() => void} onMore
+ */
+function describe({ target, preview: { summary, actions, millis } }, onMore) {
   if (summary.state !== "COMPLETE") {
     const reason =
       summary.state === "COMPACTED"
@@ -98,7 +114,7 @@ function describe({ target, preview: { summary, actions, millis } }) {
   return html`
     <p>${intent} It makes new writes, so it can itself be undone.</p>
     <${Totals} summary=${summary} />
-    <${Actions} label="Affected keys" actions=${actions} summary=${summary} />
+    <${Actions} label="Affected keys" actions=${actions} summary=${summary} rest=${html`<${Button} small onClick=${onMore}>Show more<//>`} />
     ${
       writtenKeys(summary) === 0
         ? html`<${Notice}>There is nothing to ${until ? "undo" : "roll back"}.<//>`

@@ -2,10 +2,23 @@ import { Button } from "../../../components/controls.js";
 import { Card, Meter } from "../../../components/layout.js";
 import { Notice } from "../../../components/states.js";
 import { formatCount, num, plural } from "../../../lib/format.js";
+import { href } from "../../../lib/router.js";
 import { useStore } from "../../../lib/store.js";
 import { html, useEffect, useRef } from "../../../vendor/preact.js";
 import { Actions, Scope, Totals, undoneRevisions } from "./report.js";
-import { rollback, startRollback, writtenKeys } from "./run.js";
+import { isUnfinished, rollback, setRollback, startRollback, writtenKeys } from "./run.js";
+
+/** On a page that does not show the progress, points out a rollback that has stopped halfway. */
+export function UnfinishedRollback() {
+  const run = useStore(rollback);
+  if (!run || run.stop || !isUnfinished(run)) return null;
+  return html`
+    <${Notice} tone="warning">
+      ${run.target.until ? "An undo" : "A rollback"} stopped before it was complete.${" "}
+      <a href=${href("time-travel")}>Resume or dismiss it</a>
+    <//>
+  `;
+}
 
 /** The progress of the latest rollback, and then its result. */
 export function RollbackProgress() {
@@ -20,8 +33,8 @@ export function RollbackProgress() {
   const actions = stop
     ? html`<${Button} small onClick=${stop}>Stop<//>`
     : html`
-        ${!report.summary.state && html`<${Button} small onClick=${() => startRollback(target, preview, { resumed: true })}>Resume<//>`}
-        <${Button} small variant="quiet" onClick=${() => rollback.set(undefined)}>Dismiss<//>
+        ${isUnfinished(run) && html`<${Button} small onClick=${() => startRollback(target, preview, { resumed: true })}>Resume<//>`}
+        <${Button} small variant="quiet" onClick=${() => setRollback()}>Dismiss<//>
       `;
   const note = target.until
     ? `of ${undoneRevisions(target)}`
@@ -29,6 +42,8 @@ export function RollbackProgress() {
   const conflicts = report.actions.filter(
     ({ result }) => result === "CONFLICT" || result === "SKIPPED_CHANGED",
   );
+  const prefix = "prefix" in target.scope ? target.scope.prefix : "";
+  const rest = html`<a href=${href("time-travel", { prefix, revision: target.revision })}>See what still differs</a>`;
   const { tone, text } = outcomeOf(run);
   return html`
     <div ref=${element} class="rollback" tabindex="-1">
@@ -41,7 +56,7 @@ export function RollbackProgress() {
           }
           <${Totals} summary=${report.summary} />
           ${resumed && html`<p class="hint">The figures leave out the keys that were rolled back before the interruption.</p>`}
-          <${Actions} label="Conflicts" actions=${conflicts} summary=${report.summary} />
+          <${Actions} label="Conflicts" actions=${conflicts} summary=${report.summary} rest=${rest} />
         </div>
       <//>
     </div>
@@ -49,7 +64,7 @@ export function RollbackProgress() {
 }
 
 /** @param {import("./run.js").Run} run */
-function outcomeOf({ report: { summary }, resumed, error }) {
+function outcomeOf({ preview, report: { summary }, resumed, error, interrupted }) {
   const keys = plural(writtenKeys(summary), "key");
   const conflicts = plural(summary.conflicts, "key");
   const skipped = num(summary.conflicts) + num(summary.skipped_changed);
@@ -75,7 +90,7 @@ function outcomeOf({ report: { summary }, resumed, error }) {
       return !error || error.outcomeUnknown
         ? {
             tone: "warning",
-            text: `${error?.message ?? "Stopped."} Rolled back at least ${keys}; the outcome of the last transaction is unknown.`,
+            text: `${error?.message ?? (interrupted ? "Interrupted by a reload or the end of the session." : "Stopped.")} Rolled back at least ${formatCount(writtenKeys(summary))} of ${plural(writtenKeys(preview.summary), "key")}; the outcome of the last transactions is unknown.`,
           }
         : { tone: "danger", text: `${error.message} Rolled back ${keys} before that.` };
   }

@@ -38,9 +38,10 @@ export function Totals({ summary }) {
 /**
  * Lists keys by what happens to them, each with its latest change.
  *
- * @param {{ label: string, actions: RollbackAction[], summary: RollbackSummary }} props
+ * @param {{ label: string, actions: RollbackAction[], summary: RollbackSummary,
+ *   rest: import("preact").ComponentChildren }} props `rest` leads to the keys that are not listed
  */
-export function Actions({ label, actions, summary }) {
+export function Actions({ label, actions, summary, rest }) {
   const rows = GROUPS.flatMap(({ id, total, label, tone }) => {
     const listed = actions.filter(({ kind, result }) => (result ?? kind ?? "REVERT") === id);
     const unlisted = listed.length && num(summary[total]) - listed.length;
@@ -55,7 +56,7 @@ export function Actions({ label, actions, summary }) {
         `,
       ),
       unlisted > 0 &&
-        html`<li>${badge}<span class="muted">and ${plural(unlisted, "more key")}</span></li>`,
+        html`<li>${badge}<span class="muted">and ${plural(unlisted, "more key")}</span><span>${rest}</span></li>`,
     ];
   });
   return (

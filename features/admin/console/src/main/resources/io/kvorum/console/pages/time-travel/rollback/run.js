@@ -31,10 +31,14 @@ import { Store } from "../../../lib/store.js";
  * @property {boolean} resumed whether an earlier attempt may have written keys that the report omits
  * @property {() => void} [stop] set while it is running
  * @property {ApiError} [error]
+ * @property {boolean} [interrupted] a reload or the end of the session has stopped it
  */
 
 /** For each kind and result, such as an applied delete. */
-const MAX_REPORTED_KEYS = 50;
+export const REPORTED_KEYS = 50;
+
+/** The tab's session storage has a user's unfinished rollback under this prefix and the name. */
+const STORAGE_PREFIX = "kvorum.rollback.";
 
 /** A step waits for a transaction, which the member gives up on well before this. */
 const STEP_TIMEOUT_MILLIS = 60_000;
@@ -46,17 +50,46 @@ export const rollback = new Store(/** @type {Run | undefined} */ (undefined));
 export const endedRollbacks = new Store(0);
 
 // The report names keys that the next user may not be allowed to see.
-session.subscribe(() => {
+session.subscribe(({ state }) => {
   rollback.value?.stop?.();
-  rollback.set(undefined);
+  const stored = state !== "signed-out" && sessionStorage.getItem(storageKey());
+  rollback.set(stored ? { ...JSON.parse(stored), interrupted: true } : undefined);
 });
+
+// The member stops a rollback when its call ends.
+addEventListener("beforeunload", (event) => {
+  if (rollback.value?.stop) event.preventDefault();
+});
+
+const storageKey = () => STORAGE_PREFIX + (session.value.user ?? "");
+
+/** @type {(run: Run) => boolean} */
+export const isUnfinished = ({ report }) => !report.summary.state;
+
+/**
+ * Shows a rollback, or none. While it is unfinished, it is also stored, so that it can be resumed
+ * after a reload or a new sign-in.
+ *
+ * @param {Run} [run]
+ */
+export function setRollback(run) {
+  rollback.set(run);
+  sessionStorage.removeItem(storageKey());
+  if (run && isUnfinished(run)) {
+    const { target, resumed } = run;
+    const [preview, report] = [run.preview, run.report].map((full) => ({ ...full, actions: [] }));
+    sessionStorage.setItem(storageKey(), JSON.stringify({ target, preview, report, resumed }));
+  }
+}
 
 /**
  * @param {Target} target
+ * @param {number} reportedKeys
  * @param {AbortSignal} signal
  */
-export function previewRollback(target, signal) {
-  return callRollback(target, { dry_run: true, base_revision: target.until }, signal, () => {});
+export function previewRollback(target, reportedKeys, signal) {
+  const fields = { dry_run: true, base_revision: target.until, report_limit: reportedKeys };
+  return callRollback(target, fields, signal, () => {});
 }
 
 /**
@@ -76,13 +109,13 @@ export async function startRollback(target, preview, { resumed = false } = {}) {
     report: { summary: {}, actions: [] },
     stop: () => controller.abort(),
   };
-  rollback.set(run);
+  setRollback(run);
 
   /** @param {Partial<Run>} changes */
   function update(changes) {
     if (rollback.value !== run) return;
     run = { ...run, ...changes };
-    rollback.set(run);
+    setRollback(run);
   }
 
   try {
@@ -120,7 +153,7 @@ async function callRollback({ scope, revision, until, includeLeased }, fields, s
     to: { revision },
     skip_changed: until !== undefined,
     include_leased: includeLeased,
-    report_limit: MAX_REPORTED_KEYS,
+    report_limit: REPORTED_KEYS,
     ...fields,
   };
   /** @type {Report} */
