@@ -16,11 +16,13 @@ import io.kvorum.cli.output.CommandReport.EndpointStatusReport;
 import io.kvorum.client.core.MaintenanceClient;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
+import io.kvorum.proto.etcd.HashKVResponse;
 import io.kvorum.server.member.config.GoDuration;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -70,7 +72,7 @@ record EndpointCommand(CommandContext context) {
 
   @Command(description = "Show each member's version, size and Raft status.")
   void status(@Mixin ClusterOption cluster) {
-    report(cluster, MaintenanceClient::status, EndpointStatusReport::new);
+    report(cluster, (_, member) -> member.status(), EndpointStatusReport::new);
   }
 
   @Command(name = "hashkv", description = "Show a hash of each member's key-value history.")
@@ -78,19 +80,32 @@ record EndpointCommand(CommandContext context) {
       @Mixin ClusterOption cluster,
       @Option(names = "--rev", paramLabel = "<revision>", description = "Hash up to this revision.")
           long revision) {
-    report(cluster, maintenance -> maintenance.hashKv(revision), EndpointHashReport::new);
+    report(
+        cluster, (endpoint, member) -> hash(endpoint, member, revision), EndpointHashReport::new);
+  }
+
+  /// A hash takes longer the larger the store is, so the default timeout applies only to a first
+  /// call, which shows that the member is up.
+  private CompletableFuture<HashKVResponse> hash(
+      String endpoint, MaintenanceClient member, long revision) {
+    if (context.explicitTimeout().isPresent()) {
+      return member.hashKv(revision);
+    }
+    var _ = await(member.status());
+    return context.clientWithoutTimeout(endpoint).maintenance().hashKv(revision);
   }
 
   private <T> void report(
       ClusterOption cluster,
-      Function<MaintenanceClient, CompletableFuture<T>> request,
+      BiFunction<String, MaintenanceClient, CompletableFuture<T>> request,
       Function<List<EndpointResponse<T>>, CommandReport> toReport) {
     List<EndpointResponse<T>> responses = new ArrayList<>();
     List<String> failed =
         cluster.forEachEndpoint(
             context,
             (endpoint, member) ->
-                responses.add(new EndpointResponse<>(endpoint, await(request.apply(member)))));
+                responses.add(
+                    new EndpointResponse<>(endpoint, await(request.apply(endpoint, member)))));
     context.printer().print(toReport.apply(responses));
     ClusterOption.requireNoFailures(failed);
   }

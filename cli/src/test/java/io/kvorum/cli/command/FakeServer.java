@@ -6,6 +6,7 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
+import io.grpc.Deadline;
 import io.grpc.HandlerRegistry;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
@@ -25,6 +26,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
@@ -39,6 +41,7 @@ public final class FakeServer implements AutoCloseable {
   private final List<RpcClient> clients = new ArrayList<>();
   private final Server server;
   private final ManagedChannel channel;
+  private volatile @Nullable Deadline lastDeadline;
 
   public FakeServer() {
     String name = InProcessServerBuilder.generateName();
@@ -134,6 +137,11 @@ public final class FakeServer implements AutoCloseable {
     return authorities;
   }
 
+  /// The deadline of the latest call, which is not enforced.
+  public Deadline lastDeadline() {
+    return Objects.requireNonNull(lastDeadline);
+  }
+
   /// Sends the client's calls to this server, whatever its endpoints are.
   public RpcClient.Builder route(RpcClient.Builder client) {
     return client.interceptor(
@@ -142,6 +150,7 @@ public final class FakeServer implements AutoCloseable {
           public <ReqT, R> ClientCall<ReqT, R> interceptCall(
               MethodDescriptor<ReqT, R> method, CallOptions options, Channel next) {
             authorities.add(next.authority());
+            lastDeadline = options.getDeadline();
             // Tests must not depend on the machine's speed.
             return channel.newCall(method, options.withDeadline(null));
           }

@@ -13,9 +13,11 @@ import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrpc;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -88,6 +90,17 @@ class CtlArgumentsTest {
 
     assertThat(ctl.run("member add b --peer-urls http://b:1").output())
         .contains("ETCD_NAME=\"b\"\n", "ETCD_INITIAL_CLUSTER='$(run)=http://a:1'\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"endpoint hashkv, true", "endpoint hashkv --command-timeout=1m, false"})
+  void hash_requested_hasOnlyAnExplicitTimeout(String commandLine, boolean canTakeHours) {
+    ctl.server.respond(MaintenanceGrpc.getStatusMethod(), "");
+    ctl.server.respond(MaintenanceGrpc.getHashKVMethod(), "");
+
+    var _ = ctl.run(commandLine).output();
+
+    assertThat(ctl.server.lastDeadline().timeRemaining(TimeUnit.HOURS) > 1).isEqualTo(canTakeHours);
   }
 
   @Test

@@ -46,7 +46,6 @@ import org.slf4j.LoggerFactory;
 record ConfigResolver(SettingValues settings) {
   private static final Logger log = LoggerFactory.getLogger(ConfigResolver.class);
 
-  private static final long RECOMMENDED_MAX_QUOTA_BYTES = 8L << 30;
   private static final long RECOMMENDED_MAX_REQUEST_BYTES = 10L << 20;
 
   /// The compactor samples the revision ten times per period, and its clock ticks every 100 ms.
@@ -233,11 +232,6 @@ record ConfigResolver(SettingValues settings) {
     long quotaBytes = config.get(QUOTA_BACKEND_BYTES);
     if (quotaBytes < 0) {
       log.atInfo().addKeyValue("quota-size-bytes", quotaBytes).log("disabled backend quota");
-    } else if (quotaBytes > RECOMMENDED_MAX_QUOTA_BYTES) {
-      log.atWarn()
-          .addKeyValue("quota-size-bytes", quotaBytes)
-          .addKeyValue("quota-maximum-size-bytes", RECOMMENDED_MAX_QUOTA_BYTES)
-          .log("quota exceeds the maximum value");
     }
     if (!HeapLimits.forCurrentJvm().isSupported()) {
       log.warn("the heap is smaller than 128 MiB, so concurrent large requests can exhaust it");

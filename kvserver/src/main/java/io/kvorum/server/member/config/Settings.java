@@ -123,7 +123,7 @@ public final class Settings {
           "0",
           BY_VALUE,
           "Store size at which writes are rejected. 0 means 2 GiB, and a negative value"
-              + " disables the quota. Values above 8 GiB log a warning.");
+              + " disables the quota.");
   public static final Setting<Integer> MAX_TXN_OPS =
       MEMBER.add(
           "max-txn-ops",
