@@ -21,6 +21,7 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.data.DataDirectoryException;
@@ -48,6 +49,7 @@ import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.feature.MemberExtension;
 import io.kvorum.server.feature.ServerExtension;
 import io.kvorum.server.health.ClusterMonitor;
+import io.kvorum.server.health.ClusterReport;
 import io.kvorum.server.health.DiskSpaceGuard;
 import io.kvorum.server.health.HealthReporter;
 import io.kvorum.server.health.LeadershipGuard;
@@ -304,9 +306,20 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
       cluster.addListener((reports, now) -> diskGuard.onReports(reports));
     }
     cluster.addListener(leadership::onReports);
+    cluster.addListener((reports, now) -> retainLog(reports, disks));
     metrics.register(cluster, disks, diskGuard);
     ticks.addAll(List.of(reporter::tick, disks::tick, trimmer::tick, cluster::tick));
     return cluster;
+  }
+
+  private void retainLog(ClusterReport reports, DiskSpaceMonitor disks) {
+    replica
+        .snapshots()
+        .onReports(
+            reports.members().stream().map(it -> new MemberId(it.member().getId())).toList(),
+            reports.appliedIndexes(),
+            disks,
+            threads.pools().background());
   }
 
   private LearnerPromoter newPromoter(DivergenceMonitor divergence) {

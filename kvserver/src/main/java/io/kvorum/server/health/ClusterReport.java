@@ -45,6 +45,18 @@ public record ClusterReport(
     return members.stream().flatMap(member -> member.response().stream()).toList();
   }
 
+  /// Returns the applied indexes of the members that responded.
+  public Map<MemberId, Long> appliedIndexes() {
+    Map<MemberId, Long> indexes = new TreeMap<>();
+    for (MemberResponse<HealthReport> member : members) {
+      member
+          .response()
+          .map(report -> report.getRaft().getAppliedIndex())
+          .ifPresent(index -> indexes.put(new MemberId(member.member().getId()), index));
+    }
+    return indexes;
+  }
+
   /// Returns the members that did not respond.
   public List<Member> unreachable() {
     return members.stream()

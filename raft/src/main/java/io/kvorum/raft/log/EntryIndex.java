@@ -143,6 +143,18 @@ final class EntryIndex {
       return slot;
     }
 
+    /// See [SegmentedLog#bytesAfter].
+    long bytesAfter(long index, long segmentBytes) {
+      if (index >= lastIndex) {
+        return 0;
+      }
+      if (index + 1 < firstIndex) {
+        return Long.MAX_VALUE;
+      }
+      int slot = findSlot(index + 1);
+      return (segments[to - 1] - segments[slot]) * segmentBytes + offsets[to - 1] - offsets[slot];
+    }
+
     FrameLocation frame(int slot) {
       return new FrameLocation(segments[slot], offsets[slot]);
     }

@@ -206,6 +206,13 @@ public final class SegmentedLog implements LogStore {
     }
   }
 
+  /// Estimates the disk space of the entries after `entryIndex`, without I/O. Thread-safe.
+  ///
+  /// @return [Long#MAX_VALUE] if some of them have been dropped
+  public long bytesAfter(long entryIndex) {
+    return Math.max(0, index.view().bytesAfter(entryIndex, options.segmentBytes()));
+  }
+
   /// Reads all segments and verifies their checksums. Thread-safe.
   ///
   /// @param throttle called before each frame; it can wait, or throw to cancel

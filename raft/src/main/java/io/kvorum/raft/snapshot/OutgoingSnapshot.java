@@ -23,33 +23,27 @@ final class OutgoingSnapshot {
   private final Path directory;
   private final SnapshotMetadata metadata;
   private final List<SnapshotFile> files;
-  private final long createdNanos;
   private final Map<MemberId, Long> reservedUntilNanos = new TreeMap<>();
   private final Set<MemberId> receivers = new TreeSet<>();
 
   private OutgoingSnapshot(
-      SnapshotId id,
-      Path directory,
-      SnapshotMetadata metadata,
-      List<SnapshotFile> files,
-      long createdNanos) {
+      SnapshotId id, Path directory, SnapshotMetadata metadata, List<SnapshotFile> files) {
     this.id = id;
     this.directory = directory;
     this.metadata = metadata;
     this.files = List.copyOf(files);
-    this.createdNanos = createdNanos;
   }
 
   /// Lists the files of the checkpoint in `directory`.
-  static OutgoingSnapshot of(
-      SnapshotId id, Path directory, SnapshotMetadata metadata, long nowNanos) throws IOException {
+  static OutgoingSnapshot of(SnapshotId id, Path directory, SnapshotMetadata metadata)
+      throws IOException {
     List<SnapshotFile> files = new ArrayList<>();
     try (Stream<Path> paths = Files.list(directory)) {
       for (Path path : paths.sorted().toList()) {
         files.add(new SnapshotFile(String.valueOf(path.getFileName()), Files.size(path)));
       }
     }
-    return new OutgoingSnapshot(id, directory, metadata, files, nowNanos);
+    return new OutgoingSnapshot(id, directory, metadata, files);
   }
 
   SnapshotId id() {
@@ -103,9 +97,5 @@ final class OutgoingSnapshot {
   boolean isNeeded(long nowNanos) {
     reservedUntilNanos.values().removeIf(until -> until - nowNanos <= 0);
     return !reservedUntilNanos.isEmpty() || !receivers.isEmpty();
-  }
-
-  boolean wasCreatedSince(long sinceNanos) {
-    return createdNanos - sinceNanos >= 0;
   }
 }

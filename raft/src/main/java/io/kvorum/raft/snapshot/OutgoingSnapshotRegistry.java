@@ -89,7 +89,7 @@ public final class OutgoingSnapshotRegistry {
     try {
       SnapshotMetadata metadata = store.checkpoint(directory);
       SnapshotId id = new SnapshotId(self, bootEpoch, lastNumber);
-      OutgoingSnapshot snapshot = OutgoingSnapshot.of(id, directory, metadata, nowNanos);
+      OutgoingSnapshot snapshot = OutgoingSnapshot.of(id, directory, metadata);
       snapshots.add(snapshot);
       lastFailureNanos = Optional.empty();
       LOG.atInfo().addKeyValue("entry", metadata.id()).log("took snapshot");
@@ -122,13 +122,7 @@ public final class OutgoingSnapshotRegistry {
   }
 
   private void updatePinnedIndex() {
-    long since = nanoClock.getAsLong() - limits.pinTimeout().toNanos();
-    pinnedIndex =
-        snapshots.stream()
-            .filter(snapshot -> snapshot.wasCreatedSince(since))
-            .mapToLong(OutgoingSnapshot::index)
-            .min()
-            .orElse(NOT_PINNED);
+    pinnedIndex = snapshots.stream().mapToLong(OutgoingSnapshot::index).min().orElse(NOT_PINNED);
   }
 
   private static void delete(Path directory) {

@@ -11,14 +11,12 @@ import java.time.Duration;
 /// @param reservationTimeout how long a checkpoint stays reserved for a member if the core does not
 ///   offer it
 /// @param resumeTimeout how long a checkpoint is retained for a retry after a stream fails
-/// @param pinTimeout the maximum time for which a checkpoint can block log compaction (raft-S8)
 /// @param retryBackoff the backoff after a checkpoint or stream fails
 public record SnapshotLimits(
     int chunkBytes,
     long bytesPerSecond,
     Duration reservationTimeout,
     Duration resumeTimeout,
-    Duration pinTimeout,
     Duration retryBackoff) {
   public SnapshotLimits {
     Invariant.check(
@@ -26,22 +24,14 @@ public record SnapshotLimits(
         "rate limit of %d bytes per second is below the chunk size",
         bytesPerSecond);
     Invariant.check(
-        reservationTimeout.isPositive()
-            && resumeTimeout.isPositive()
-            && pinTimeout.isPositive()
-            && retryBackoff.isPositive(),
+        reservationTimeout.isPositive() && resumeTimeout.isPositive() && retryBackoff.isPositive(),
         "all timeouts must be positive");
   }
 
   /// Returns the default limits, sized for a 10 Gbit/s network. Slower networks and disks throttle
-  /// a stream through backpressure. A snapshot pins the log for at most 30 minutes.
+  /// a stream through backpressure.
   public static SnapshotLimits defaults() {
     return new SnapshotLimits(
-        256 << 10,
-        1L << 30,
-        Duration.ofSeconds(10),
-        Duration.ofSeconds(30),
-        Duration.ofMinutes(30),
-        Duration.ofSeconds(1));
+        256 << 10, 1L << 30, Duration.ofSeconds(10), Duration.ofSeconds(30), Duration.ofSeconds(1));
   }
 }

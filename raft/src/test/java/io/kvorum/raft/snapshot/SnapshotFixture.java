@@ -33,12 +33,7 @@ public final class SnapshotFixture implements AutoCloseable {
 
   public static final SnapshotLimits LIMITS =
       new SnapshotLimits(
-          100,
-          1L << 30,
-          Duration.ofSeconds(20),
-          Duration.ofSeconds(20),
-          Duration.ofSeconds(60),
-          Duration.ofNanos(1));
+          100, 1L << 30, Duration.ofSeconds(20), Duration.ofSeconds(20), Duration.ofNanos(1));
 
   public final SnapshotDirectory senderDirectory;
   public final SnapshotDirectory receiverDirectory;

@@ -1,42 +1,134 @@
 package io.kvorum.replica.data;
 
-import io.kvorum.mvcc.StoreOptions;
+import io.kvorum.common.DiskBudget;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.replica.peer.PeerConnectionTracker;
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.Collection;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
+import java.util.function.Predicate;
 
-/// Keeps the log entries that a connected follower lacks, as long as they are smaller than the
-/// snapshot that it would otherwise need (raft-S10). Raft's own retention is only a few megabytes
-/// on a small heap. Confined to the `state-files` thread.
+/// Decides how much of the log to keep for the peers that lack it (raft-S10, decision 10). Raft's
+/// own retention is only a few megabytes. Every member does this, because any can be the leader by
+/// the time that a peer returns. Thread-safe.
+///
+/// The entries that a peer lacks are kept while they are smaller than the snapshot that it would
+/// otherwise need. That is not enough for a peer that has just been sent one. If the transfer of a
+/// 100 MB store has taken so long that 600 MB were written meanwhile, another would take as long,
+/// and end in the same place. Such a peer gets an *allowance* of twice what it lacked on delivery.
+/// It loses the allowance when it has caught up, or when it exceeds that too, in which case it is
+/// down or slower than the writes. No timeout is involved, so none assumes a small store.
 final class LogRetention {
-  private static final int MIN_FLUSHES = 2;
+  /// What a connected peer may lack, however small the store is. It is about two flushes.
+  static final long MIN_BYTES = 48L << 20;
 
-  /// Bounds the disk space that a slow follower can hold.
-  private static final int MAX_FLUSHES = 10;
+  /// What a peer may lack without an allowance, however large the store is. A start reads the whole
+  /// log, so a longer one would slow down a restart just when a peer is already missing.
+  static final long MAX_BYTES = 4L << 30;
 
-  private final PeerConnectionTracker connections;
-  private final Deque<Long> flushedIndexes = new ArrayDeque<>();
+  static final long SEGMENT_BYTES = 16L << 20;
 
-  LogRetention(PeerConnectionTracker connections) {
-    this.connections = connections;
+  private final Sources sources;
+  private final boolean retainsForAbsentPeers;
+  private final Map<MemberId, Peer> peers = new TreeMap<>();
+
+  /// @param bytesAfter the size of the entries after an index, or [Long#MAX_VALUE] if the log no
+  ///   longer has them all
+  record Sources(
+      LongUnaryOperator bytesAfter, LongSupplier storeBytes, Predicate<MemberId> isConnected) {}
+
+  private static final class Peer {
+    /// The peer has the entries up to here. This trails its reports by one, because a crash can
+    /// undo the entries that it had applied last.
+    long index;
+
+    long reportedIndex;
+
+    /// The index of the latest snapshot that was delivered to it. Its reports are older until it
+    /// has installed that.
+    long snapshotIndex;
+
+    long allowanceBytes;
+
+    Peer(long index) {
+      this.index = index;
+      this.reportedIndex = index;
+    }
   }
 
-  /// Returns the index through which the log may be discarded, now that the store has been flushed
-  /// through `durableIndex`.
-  long onFlush(long durableIndex, long storeBytes, Map<MemberId, Long> matchIndexes) {
-    flushedIndexes.addFirst(durableIndex);
-    if (flushedIndexes.size() > MAX_FLUSHES + 1) {
-      flushedIndexes.removeLast();
+  LogRetention(Sources sources, boolean retainsForAbsentPeers) {
+    this.sources = sources;
+    this.retainsForAbsentPeers = retainsForAbsentPeers;
+  }
+
+  /// Sets the other members. Until a new one reports, it is assumed to be at `initialIndex`.
+  synchronized void setPeers(Collection<MemberId> ids, long initialIndex) {
+    peers.keySet().retainAll(ids);
+    ids.forEach(id -> peers.computeIfAbsent(id, unused -> new Peer(initialIndex)));
+  }
+
+  synchronized void onReport(MemberId id, long appliedIndex) {
+    Peer peer = peers.get(id);
+    if (peer != null) {
+      peer.index = Math.min(peer.reportedIndex, appliedIndex);
+      peer.reportedIndex = appliedIndex;
     }
-    int flushes =
-        Math.clamp(storeBytes / StoreOptions.DEFAULT_FLUSH_BYTES, MIN_FLUSHES, MAX_FLUSHES);
-    long oldestIndex = flushedIndexes.stream().skip(flushes).findFirst().orElse(0L);
-    return matchIndexes.entrySet().stream()
-        .filter(follower -> connections.uptime(follower.getKey()).isPresent())
-        .mapToLong(Map.Entry::getValue)
-        .filter(matchIndex -> matchIndex >= oldestIndex)
-        .reduce(durableIndex, Math::min);
+  }
+
+  synchronized void onSnapshotDelivered(MemberId id, long index) {
+    Peer peer = peers.get(id);
+    long lackingBytes = sources.bytesAfter().applyAsLong(index);
+    if (peer != null && lackingBytes != Long.MAX_VALUE) {
+      peer.snapshotIndex = index;
+      peer.allowanceBytes = 2 * lackingBytes;
+    }
+  }
+
+  /// Returns the index through which the log may be discarded.
+  ///
+  /// @param durableIndex the index through which the store has been flushed
+  /// @param pinnedIndex that of the oldest snapshot that is being sent, if it is lower
+  /// @param disk the space on the log's disk
+  synchronized long discardIndex(long durableIndex, long pinnedIndex, DiskSpace disk) {
+    long discardIndex = durableIndex;
+    long oldestIndex = Math.min(durableIndex, pinnedIndex);
+    if (fits(oldestIndex, durableIndex, disk)) {
+      discardIndex = oldestIndex;
+    }
+    for (Map.Entry<MemberId, Peer> entry : peers.entrySet()) {
+      Peer peer = entry.getValue();
+      long index = Math.max(peer.index, peer.snapshotIndex);
+      if (isWorthKeeping(entry.getKey(), peer, index) && fits(index, durableIndex, disk)) {
+        discardIndex = Math.min(discardIndex, index);
+      }
+    }
+    return discardIndex;
+  }
+
+  private boolean isWorthKeeping(MemberId id, Peer peer, long index) {
+    long lackingBytes = sources.bytesAfter().applyAsLong(index);
+    long storeBytes = Math.min(sources.storeBytes().getAsLong(), MAX_BYTES);
+    long limitBytes =
+        sources.isConnected().test(id)
+            ? Math.max(storeBytes, MIN_BYTES)
+            : retainsForAbsentPeers ? storeBytes : -1;
+    boolean isWorthKeeping = lackingBytes <= limitBytes + peer.allowanceBytes;
+    if (!isWorthKeeping || lackingBytes <= Math.min(limitBytes, peer.allowanceBytes / 4)) {
+      peer.allowanceBytes = 0;
+    }
+    return isWorthKeeping;
+  }
+
+  /// The retained entries may take half of the space that nothing else needs, so as much as is
+  /// still spare. One segment costs nothing, because the log keeps a spare.
+  private boolean fits(long index, long durableIndex, DiskSpace disk) {
+    long bytes = sources.bytesAfter().applyAsLong(index);
+    if (bytes == Long.MAX_VALUE) {
+      return false;
+    }
+    long retainedBytes = bytes - Math.min(bytes, sources.bytesAfter().applyAsLong(durableIndex));
+    long spareBytes = disk.freeBytes() - DiskBudget.headroomBytes(disk.reserveBytes());
+    return !disk.isKnown() || retainedBytes <= Math.max(spareBytes, SEGMENT_BYTES);
   }
 }

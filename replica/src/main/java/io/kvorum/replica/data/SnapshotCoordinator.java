@@ -1,7 +1,11 @@
 package io.kvorum.replica.data;
 
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.RaftOptions;
+import io.kvorum.raft.SnapshotMetadata;
+import io.kvorum.raft.log.SegmentedLog;
+import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftNode;
 import io.kvorum.raft.snapshot.OutgoingSnapshotRegistry;
 import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
@@ -12,12 +16,17 @@ import io.kvorum.raft.snapshot.SnapshotReceiver;
 import io.kvorum.raft.snapshot.SnapshotSender;
 import io.kvorum.raft.snapshot.SnapshotTransferListener;
 import io.kvorum.replica.peer.PeerConnectionTracker;
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
-/// Sends snapshots to lagging members and receives snapshots from peers.
+/// Lets lagging members catch up: keeps the log that they lack, sends snapshots to them, and
+/// receives snapshots from peers.
 public final class SnapshotCoordinator implements AutoCloseable {
   /// The default number of applied entries that Raft retains for slow followers, subject to a byte
-  /// limit. If more are configured, the log retains them on disk regardless of their size.
+  /// limit. If more are configured, the log retains them on disk regardless of their size. If fewer
+  /// are, it retains nothing else for an absent peer.
   private static final long DEFAULT_ENTRIES = RaftOptions.defaults().retention().entries();
 
   private final StoreSnapshots snapshots;
@@ -28,6 +37,14 @@ public final class SnapshotCoordinator implements AutoCloseable {
   private final OutgoingSnapshotRegistry outgoing;
   private final SnapshotSender sender;
   private final SnapshotReceiver receiver;
+  private final MemberId self;
+  private final SegmentedLog log;
+  private final boolean isLogInDataDirectory;
+  private final long initialIndex;
+
+  private volatile DiskSpace logSpace = DiskSpace.UNKNOWN;
+  private volatile long durableIndex;
+  private volatile long discardedIndex;
 
   /// @param catchUpEntries the number of log entries to retain for slow followers
   /// @param connector the snapshot transport
@@ -43,7 +60,18 @@ public final class SnapshotCoordinator implements AutoCloseable {
     this.raft = raft;
     this.store = storage.store();
     this.catchUpEntries = catchUpEntries;
-    this.retention = new LogRetention(connections);
+    this.self = storage.self();
+    this.log = storage.openedLog().log();
+    this.isLogInDataDirectory = storage.directory().wal().startsWith(storage.directory().path());
+    this.initialIndex = storage.openedLog().recoveredLog().previous().index();
+    this.durableIndex = store.durableIndex();
+    this.discardedIndex = initialIndex;
+    this.retention =
+        new LogRetention(
+            new LogRetention.Sources(
+                log::bytesAfter, store::sizeBytes, peer -> connections.uptime(peer).isPresent()),
+            catchUpEntries >= DEFAULT_ENTRIES);
+    setMembers(storage.configuration().members());
     SnapshotLimits limits = SnapshotLimits.defaults();
     this.outgoing =
         new OutgoingSnapshotRegistry(
@@ -54,7 +82,8 @@ public final class SnapshotCoordinator implements AutoCloseable {
             limits,
             nanoClock);
     this.sender =
-        new SnapshotSender(outgoing, connector, raft, transferListener, limits, nanoClock);
+        new SnapshotSender(
+            outgoing, connector, new SenderCallbacks(), transferListener, limits, nanoClock);
     this.receiver =
         new SnapshotReceiver(
             storage.self(),
@@ -78,15 +107,62 @@ public final class SnapshotCoordinator implements AutoCloseable {
   /// Allows Raft to discard the log up to `index`, which is now durable in the store. Entries are
   /// retained if an outgoing snapshot has pinned them or slow followers may need them.
   public void onStateDurable(long index) {
-    long discardIndex =
-        Math.min(
-            retention.onFlush(index, store.sizeBytes(), raft.matchIndexes()),
-            outgoing.pinnedIndex());
-    if (catchUpEntries > DEFAULT_ENTRIES) {
-      discardIndex = Math.min(discardIndex, Math.max(0, store.appliedIndex() - catchUpEntries));
-    }
-    raft.reportStateDurable(discardIndex);
+    durableIndex = index;
+    discard(discardIndex());
     snapshots.onStateDurable(index);
+  }
+
+  /// Takes in the members' latest reports. Performs no I/O.
+  ///
+  /// @param appliedIndexes those of the members that have responded
+  /// @param executor releases the log, if a peer has caught up or the disk is filling. A quiet
+  ///   cluster would otherwise keep it until a flush that may never come
+  public void onReports(
+      Collection<MemberId> members,
+      Map<MemberId, Long> appliedIndexes,
+      DiskSpaceMonitor disks,
+      Executor executor) {
+    // The data's reserve is the larger one, and applies to a log in the same directory.
+    logSpace = isLogInDataDirectory ? disks.dataSpace() : disks.logSpace();
+    setMembers(members);
+    appliedIndexes.forEach(retention::onReport);
+    long index = discardIndex();
+    long heldBytes = log.bytesAfter(discardedIndex);
+    if (index > discardedIndex && heldBytes - log.bytesAfter(index) > LogRetention.SEGMENT_BYTES) {
+      executor.execute(() -> discard(index));
+    }
+  }
+
+  private void setMembers(Collection<MemberId> members) {
+    retention.setPeers(members.stream().filter(id -> !id.equals(self)).toList(), initialIndex);
+  }
+
+  private long discardIndex() {
+    long index = retention.discardIndex(durableIndex, outgoing.pinnedIndex(), logSpace);
+    return catchUpEntries > DEFAULT_ENTRIES
+        ? Math.min(index, Math.max(0, store.appliedIndex() - catchUpEntries))
+        : index;
+  }
+
+  private void discard(long index) {
+    discardedIndex = index;
+    raft.reportStateDurable(index);
+  }
+
+  /// Hands the log that a snapshot has pinned over to [LogRetention], before the pin is released.
+  private final class SenderCallbacks implements SnapshotSender.Callbacks {
+    @Override
+    public void snapshotReady(MemberId peer, long term, SnapshotMetadata metadata) {
+      raft.snapshotReady(peer, term, metadata);
+    }
+
+    @Override
+    public void snapshotSent(MemberId peer, long index, Delivery delivery) {
+      if (delivery == Delivery.DELIVERED) {
+        retention.onSnapshotDelivered(peer, index);
+      }
+      raft.snapshotSent(peer, index, delivery);
+    }
   }
 
   /// Aborts in-flight transfers.

@@ -3,37 +3,136 @@ package io.kvorum.replica.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.peer.PeerListener.Direction;
-import io.kvorum.replica.peer.PeerConnectionTracker;
-import java.util.Map;
+import java.util.List;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// Every entry of the modeled log takes one MiB.
 class LogRetentionTest {
-  private static final MemberId SLOW = new MemberId(2);
-  private static final MemberId FAST = new MemberId(3);
-  private static final Map<MemberId, Long> MATCH_INDEXES = Map.of(SLOW, 93L, FAST, 5_000L);
+  private static final long MIB = 1 << 20;
+  private static final long NOT_PINNED = Long.MAX_VALUE;
+  private static final MemberId PEER = new MemberId(2);
 
-  private final PeerConnectionTracker connections = new PeerConnectionTracker(() -> 0);
-  private final LogRetention retention = new LogRetention(connections);
+  private long firstIndex;
+  private long lastIndex;
+  private long storeMib;
+  private boolean isConnected;
+  private DiskSpace disk = DiskSpace.UNKNOWN;
+  private LogRetention retention = newRetention(true);
+
+  private LogRetention newRetention(boolean retainsForAbsentPeers) {
+    firstIndex = 1;
+    lastIndex = 0;
+    var sources =
+        new LogRetention.Sources(
+            index -> index + 1 < firstIndex ? Long.MAX_VALUE : Math.max(0, lastIndex - index) * MIB,
+            () -> storeMib * MIB,
+            _ -> isConnected);
+    LogRetention created = new LogRetention(sources, retainsForAbsentPeers);
+    created.setPeers(List.of(PEER), 0);
+    return created;
+  }
+
+  private void writeAndFlush(long entries, long pinnedIndex) {
+    lastIndex += entries;
+    firstIndex = Math.max(firstIndex, retention.discardIndex(lastIndex, pinnedIndex, disk) + 1);
+  }
+
+  /// Returns how many entries the peer can miss before the log is dropped.
+  private long countMissableEntries() {
+    long first = firstIndex;
+    long before = lastIndex;
+    while (firstIndex == first) {
+      writeAndFlush(1, NOT_PINNED);
+    }
+    return lastIndex - before - 1;
+  }
 
   @ParameterizedTest
-  @CsvSource({"0, 2", "120, 5", "8000, 10"})
-  void laggingFollower_storeIsFlushed_holdsMoreLogForALargerStore(long storeMib, int flushes) {
-    for (Direction direction : Direction.values()) {
-      connections.onConnected(SLOW, direction);
-      connections.onConnected(FAST, direction);
-    }
+  @CsvSource({"7, true, 48", "7, false, 7", "500, false, 500", "20000, false, 4096"})
+  void stoppedPeer_writesGoOn_logIsKeptWhileItIsSmallerThanTheStore(
+      long store, boolean connected, long expected) {
+    storeMib = store;
+    isConnected = connected;
 
-    for (long flush = 1; flush < 20; flush++) {
-      assertThat(retention.onFlush(100 * flush, storeMib << 20, MATCH_INDEXES))
-          .isEqualTo(flush <= flushes ? 93 : 100 * flush);
+    assertThat(countMissableEntries()).isEqualTo(expected);
+    assertThat(countMissableEntries()).as("once it needs a snapshot").isZero();
+  }
+
+  @Test
+  void shortLogConfigured_peerIsAbsent_nothingIsKept() {
+    storeMib = 500;
+    retention = newRetention(false);
+
+    assertThat(countMissableEntries()).isZero();
+  }
+
+  @Test
+  void peerIsRemoved_flushed_holdsNothing() {
+    storeMib = 500;
+    retention.setPeers(List.of(), 0);
+
+    assertThat(countMissableEntries()).isZero();
+  }
+
+  @Test
+  void diskFills_logIsKeptForAPeerAndASnapshot_bothYield() {
+    storeMib = 500;
+    disk = new DiskSpace(400 * MIB, 100 * MIB, false);
+    writeAndFlush(200, 0);
+    assertThat(firstIndex).isOne();
+
+    disk = new DiskSpace(300 * MIB, 100 * MIB, false);
+    writeAndFlush(0, 0);
+
+    assertThat(firstIndex).isEqualTo(201);
+  }
+
+  /// A step is a second. The writes during a transfer can be many times the store's size.
+  @Test
+  void peerIsFasterThanTheWrites_anySnapshotIsDelivered_itCatchesUpWithoutAnother() {
+    SplittableRandom random = new SplittableRandom(Long.getLong("kvorum.seed", 1));
+    isConnected = true;
+    for (int run = 0; run < 200; run++) {
+      retention = newRetention(true);
+      storeMib = random.nextLong(1, 30_000);
+      int rate = random.nextInt(1, 10);
+      writeAndFlush(LogRetention.MAX_BYTES / MIB + 1, NOT_PINNED);
+
+      long applied = lastIndex;
+      for (int transfer = random.nextInt(5, 3_000); transfer > 0; transfer--) {
+        writeAndFlush(rate, applied);
+      }
+      retention.onSnapshotDelivered(PEER, applied);
+      for (int install = random.nextInt(5); install > 0; install--) {
+        retention.onReport(PEER, 0);
+        writeAndFlush(rate, NOT_PINNED);
+      }
+      int replayRate = rate + random.nextInt(1, 20);
+      while (applied < lastIndex) {
+        assertThat(firstIndex).as("run %d", run).isLessThanOrEqualTo(applied + 1);
+        writeAndFlush(rate, NOT_PINNED);
+        applied = Math.min(lastIndex, applied + replayRate);
+        retention.onReport(PEER, applied);
+      }
+
+      retention.onReport(PEER, applied);
+      writeAndFlush(0, NOT_PINNED);
+      assertThat(firstIndex).isEqualTo(lastIndex + 1);
+      assertThat(countMissableEntries())
+          .as("the allowance has ended")
+          .isEqualTo(Math.clamp(storeMib, 48, 4096));
     }
   }
 
   @Test
-  void disconnectedFollower_storeIsFlushed_holdsNothing() {
-    assertThat(retention.onFlush(100, 1 << 30, MATCH_INDEXES)).isEqualTo(100);
+  void snapshotIsDelivered_peerThenStops_logIsDroppedAfterItsAllowance() {
+    storeMib = 10;
+    writeAndFlush(600, 0);
+    retention.onSnapshotDelivered(PEER, 0);
+
+    assertThat(countMissableEntries()).isEqualTo(610);
   }
 }
