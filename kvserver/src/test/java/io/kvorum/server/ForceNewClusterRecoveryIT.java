@@ -218,7 +218,7 @@ class ForceNewClusterRecoveryIT {
     try (KvorumServer _ = builder.start()) {
       var kv = KVGrpc.newBlockingStub(channel);
       RangeRequest.Builder get = RangeRequest.newBuilder().setKey(KEY);
-      assertThat(kv.range(get.build()).getHeader().getRevision()).isEqualTo(1_000_000_002);
+      assertThat(kv.range(get.build()).getHeader().getRevision()).isEqualTo(500_000_002);
       assertThatThrownBy(() -> kv.range(get.setRevision(3).build()))
           .hasMessageContaining("required revision has been compacted");
     } finally {

@@ -147,8 +147,8 @@ final class RestoreCommand implements Callable<Integer>, UsageHints {
                 warning -> context.warn("Warning: " + warning));
     if (revisionBump == null) {
       context.warn(
-          "If a cluster has run from an earlier restore since this backup was taken, it has used the same revisions. In that case, restore every member with --bump-revision %d instead, or more after several."
-              .formatted(2 * RevisionBump.DEFAULT));
+          "If the cluster has been restored, or a standby promoted by force, since this backup was taken, clients can have seen revisions beyond %d. In that case, restore every member with a --bump-revision above the highest of them."
+              .formatted(revision));
     }
     report(target, revision, bump);
   }

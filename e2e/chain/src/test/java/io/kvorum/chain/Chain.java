@@ -25,7 +25,8 @@ import java.util.stream.Stream;
 final class Chain implements AutoCloseable {
   static final int STEPS = 6;
 
-  /// What a restore and a forced recovery add to the revision, unless they are given an amount.
+  /// What a restore adds to the revision, unless it is given an amount. A forced recovery adds
+  /// half.
   static final long DEFAULT_BUMP = 1_000_000_000;
 
   /// The files that released builds have written, and the key of the encrypted archives.

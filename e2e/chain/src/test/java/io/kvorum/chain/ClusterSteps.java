@@ -111,10 +111,12 @@ record ClusterSteps(Chain chain) {
     if (chain.random.nextBoolean()) {
       member = member.with("force-new-cluster-bump", 0);
     } else {
-      chain.model.bumpTo(chain.model.revision() + Chain.DEFAULT_BUMP);
+      chain.model.bumpTo(chain.model.revision() + Chain.DEFAULT_BUMP / 2);
       chain.model.forgetUndoWindow();
     }
-    chain.node = chain.startKvorum(member);
+    chain.startKvorum(member).kill();
+    // As in the runbook. The flag would not act again before a start without it.
+    chain.node = chain.startKvorum(member.withoutExtraSettings());
   }
 
   /// Adds a voter.

@@ -101,7 +101,7 @@ class SnapshotFilesIT {
 
     List<String> restore = ServerKind.snapshotCommand("restore");
     restore.addAll(List.of(file.toString(), "--data-dir=" + directory.resolve("restored")));
-    assertThat(run(restore)).contains("at revision 1000000002", "--bump-revision 2000000000");
+    assertThat(run(restore)).contains("at revision 1000000002", "a --bump-revision above");
   }
 
   /// Runs an etcd tool and returns its output.

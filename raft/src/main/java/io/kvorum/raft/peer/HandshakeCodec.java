@@ -210,9 +210,9 @@ final class HandshakeCodec {
       return Optional.of(
           "different incarnation: the peer has %s and this member has %s, so they were formed, restored or forced separately"
                   .formatted(incarnation, self.incarnation())
-              + (incarnation.isCommitted() || self.incarnation().isCommitted()
-                  ? ""
-                  : "; restore all members from the same file, with the same --to-revision and --bump-revision"));
+              + (incarnation.mayBeRestoredAlongWith(self.incarnation())
+                  ? "; restore all members from the same file, with the same --to-revision and --bump-revision, whose default is 0 only in etcdutl"
+                  : ""));
     }
     if (reply.getResult() == HandshakeReply.Result.FORKED_HISTORY
         || history.conflictsWith(peer.get().applied())) {

@@ -34,6 +34,16 @@ public record Incarnation(long origin, long id) {
     return origin == other.origin || equals(NONE) || other.equals(NONE);
   }
 
+  /// Returns whether both were restored, and one has never had a quorum, as happens if the members
+  /// of one cluster are restored differently.
+  public boolean mayBeRestoredAlongWith(Incarnation other) {
+    return isRestored() && other.isRestored() && !(isCommitted() && other.isCommitted());
+  }
+
+  private boolean isRestored() {
+    return origin != 0 && origin != id;
+  }
+
   /// Returns the ID as 16 hexadecimal digits, or a description if there is none.
   @Override
   public String toString() {

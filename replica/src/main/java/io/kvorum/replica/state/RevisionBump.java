@@ -10,6 +10,10 @@ public final class RevisionBump {
   /// More than a cluster uses in a day at 10,000 writes per second.
   public static final long DEFAULT = 1_000_000_000;
 
+  /// Lower than [#DEFAULT], so that a backup from before a forced recovery, which is the way back
+  /// from it, is restored beyond the revisions that the forced cluster has used.
+  public static final long FORCED_DEFAULT = DEFAULT / 2;
+
   /// Leaves the revision far from overflowing.
   public static final long MAX = 1L << 60;
 

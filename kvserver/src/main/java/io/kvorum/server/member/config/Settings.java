@@ -672,7 +672,7 @@ public final class Settings {
       KVORUM.add(
           "force-new-cluster-bump",
           INT.check(bump -> bump >= 0 && bump <= RevisionBump.MAX, "must be between 0 and 2^60"),
-          Long.toString(RevisionBump.DEFAULT),
+          Long.toString(RevisionBump.FORCED_DEFAULT),
           NOT_COMPARED,
           "Amount that `--force-new-cluster` adds to the revision before it compacts the history."
               + " 0 keeps both.");
