@@ -72,6 +72,9 @@ final class Introductions {
   }
 
   private static List<PeerAddress> union(List<PeerAddress> one, List<PeerAddress> other) {
-    return Stream.concat(one.stream(), other.stream()).distinct().toList();
+    Map<String, PeerAddress> byText = new TreeMap<>();
+    Stream.concat(one.stream(), other.stream())
+        .forEach(it -> byText.put(it.security() + " " + it, it));
+    return List.copyOf(byText.values());
   }
 }
