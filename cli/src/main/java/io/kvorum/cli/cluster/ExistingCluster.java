@@ -2,6 +2,7 @@ package io.kvorum.cli.cluster;
 
 import static java.util.stream.Collectors.joining;
 
+import io.kvorum.cli.output.ShellWord;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.MemberListFile;
@@ -70,9 +71,9 @@ final class ExistingCluster {
           """
           %1$s is the data directory of one member, but this command needs a directory with the \
           subdirectories n1, n2, and so on.
-          To start that member, run 'kvorum server --data-dir %1$s', adding its name and URLs if \
+          To start that member, run `kvorum server --data-dir %2$s`, adding its name and URLs if \
           they are not the defaults."""
-              .formatted(directory));
+              .formatted(directory, ShellWord.of(directory.toString())));
     }
     Optional<StoredMember> first = stored.stream().filter(it -> it.self().isPresent()).findFirst();
     if (first.isPresent()) {
@@ -234,7 +235,8 @@ final class ExistingCluster {
             ? ""
             : " --base-port " + ports.getFirst();
     String command =
-        "run 'kvorum cluster %d --data-dir %s%s'".formatted(ports.size(), directory, basePort);
+        "run `kvorum cluster %d --data-dir %s%s`"
+            .formatted(ports.size(), ShellWord.of(directory.toString()), basePort);
     if (members.getFirst().peerScheme().equals("https")) {
       return command + " with the flags for peer TLS";
     }

@@ -10,6 +10,7 @@ import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.MemberListFile;
 import io.kvorum.replica.proto.storage.Member;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -24,7 +25,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 class ExistingClusterTest {
   private static final long CLUSTER_ID = 7;
 
-  @TempDir private Path directory;
+  private final Path directory;
+
+  ExistingClusterTest(@TempDir Path parent) throws IOException {
+    directory = Files.createDirectory(parent.resolve("my data; $x"));
+  }
 
   /// Returns members with the IDs 1, 2, and so on.
   private static List<Member> members(int... peerPorts) {
@@ -67,7 +72,7 @@ class ExistingClusterTest {
   }
 
   private String remedy(int size, String rest) {
-    return "run 'kvorum cluster " + size + " --data-dir " + directory + rest;
+    return "run `kvorum cluster " + size + " --data-dir '" + directory + "'" + rest;
   }
 
   @Test
@@ -87,7 +92,7 @@ class ExistingClusterTest {
   void oneMember_startedAsThree_isRefused() throws Exception {
     store(CLUSTER_ID, members(2380), 1);
 
-    assertRefused("3", "n2 (http://127.0.0.1:22380) is not one of its members", remedy(1, "'."));
+    assertRefused("3", "n2 (http://127.0.0.1:22380) is not one of its members", remedy(1, "`."));
   }
 
   @Test
@@ -109,7 +114,7 @@ class ExistingClusterTest {
       String commandLine, String conflict) throws Exception {
     store(CLUSTER_ID, members(7001, 7011, 7021), 1, 2, 3);
 
-    assertRefused(commandLine, conflict, remedy(3, " --base-port 7000'."));
+    assertRefused(commandLine, conflict, remedy(3, " --base-port 7000`."));
     assertAccepted("3 --base-port 7000");
   }
 
@@ -117,7 +122,7 @@ class ExistingClusterTest {
   void basePortEqualToTheFirstDefault_omitted_isRefusedWithTheRightCommand() throws Exception {
     store(CLUSTER_ID, members(2380, 2390), 1, 2);
 
-    assertRefused("2", remedy(2, " --base-port 2379'."));
+    assertRefused("2", remedy(2, " --base-port 2379`."));
   }
 
   @Test
@@ -125,7 +130,7 @@ class ExistingClusterTest {
     store(CLUSTER_ID, members(2380, 22380), 1, 2);
 
     assertAccepted("2 --auto-tls");
-    assertRefused("2 --peer-auto-tls", remedy(2, "' without the flags for peer TLS"));
+    assertRefused("2 --peer-auto-tls", remedy(2, "` without the flags for peer TLS"));
   }
 
   @Test
@@ -133,7 +138,7 @@ class ExistingClusterTest {
     store(CLUSTER_ID, members(2380, 22380, 32380), 2, 3);
 
     assertAccepted("3");
-    assertRefused("1", remedy(3, "'."));
+    assertRefused("1", remedy(3, "`."));
   }
 
   @ParameterizedTest
@@ -184,7 +189,7 @@ class ExistingClusterTest {
     assertAccepted("2");
     assertAccepted("3");
     FileOperations.deleteTree(directory.resolve("n3"));
-    assertRefused("3", remedy(2, "'."));
+    assertRefused("3", remedy(2, "`."));
   }
 
   @Test
@@ -192,7 +197,7 @@ class ExistingClusterTest {
     store(CLUSTER_ID, members(2380), 1);
     store(CLUSTER_ID + 1, members(2380, 22380, 32380), 2, 3);
 
-    assertRefused("3", "n2 has the data of another cluster", remedy(1, "'."));
+    assertRefused("3", "n2 has the data of another cluster", remedy(1, "`."));
     assertAccepted("1");
   }
 
@@ -200,6 +205,6 @@ class ExistingClusterTest {
   void dataDirectoryOfAMember_given_isRefused() throws Exception {
     Files.createDirectories(directory.resolve("member/wal"));
 
-    assertRefused("1", "run 'kvorum server --data-dir " + directory + "'");
+    assertRefused("1", "run `kvorum server --data-dir '" + directory + "'`");
   }
 }
