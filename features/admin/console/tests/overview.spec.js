@@ -214,26 +214,6 @@ function alterReports(page, alter) {
   });
 }
 
-test("a member that was down stays down until it responds", async ({ page, ui, cluster }) => {
-  const leader = await cluster.leader();
-  const [hung] = cluster.members.filter((member) => member !== leader);
-  let slow = false;
-  await alterReports(page, (report) => {
-    report.members = report.members.map((health) =>
-      health.member.name === hung.name ? { member: health.member, slow } : health,
-    );
-  });
-  await ui.open("overview", { member: leader });
-  await expect(page.locator(".banner")).toContainText(`${hung.name} is down.`);
-
-  slow = true;
-  for (let reports = 0; reports < 3; reports++) await page.waitForResponse("**/doctor");
-
-  await expect(page.locator(".banner")).toContainText(`${hung.name} is down.`);
-  await page.unrouteAll({ behavior: "wait" });
-  await expect(card(page, hung)).toContainText("Follower");
-});
-
 test("more elections than are shown at first lead to the rest", async ({ page, ui }) => {
   await alterReports(page, (report) => {
     report.leader_changes = Array(32).fill({ time_millis: report.time_millis });

@@ -32,6 +32,7 @@ final class PeerLink {
   private @Nullable MessageConnection connection; // null unless connected
   private @Nullable MessageConnection inbound; // the latest one opened by the peer
   private boolean isIntroduced; // whether the peer has asked for an introduction on the connection
+  private boolean isSilent; // whether nothing has arrived since the pings timed out
   private boolean isClosed;
 
   PeerLink(PeerLinks links, MemberId peer, Backoff backoff) {
@@ -99,12 +100,14 @@ final class PeerLink {
     @Override
     public void onUnresponsive() {
       LOG.atWarn().addKeyValue("peer", peer).log("peer does not respond to pings; reconnecting");
+      isSilent = true;
       reconnect("no response to pings");
     }
   }
 
   /// Notes that bytes have arrived from the peer, on any message connection.
   void onBytesReceived() {
+    isSilent = false;
     roundTripProber.onBytesReceived();
   }
 
@@ -177,15 +180,17 @@ final class PeerLink {
   /// Registers an inbound connection, already in use by the peer, as a fallback for sending.
   void onInboundAvailable(MessageConnection activeConnection) {
     inbound = activeConnection;
+    isSilent = false;
     if (!isConnected() && dialer.hasFailed() && tryFallBackToInbound()) {
       dialer.cancel();
     }
   }
 
   /// Falls back to the peer's inbound connection when none of its addresses can be dialed. Returns
-  /// false if there is no usable one.
+  /// false if there is no usable one. That of a hung peer is still open, but would make it look
+  /// connected.
   boolean tryFallBackToInbound() {
-    if (inbound == null || !inbound.isWritable() || !dialer.canSendOn(inbound)) {
+    if (inbound == null || isSilent || !inbound.isWritable() || !dialer.canSendOn(inbound)) {
       return false;
     }
     LOG.atInfo()

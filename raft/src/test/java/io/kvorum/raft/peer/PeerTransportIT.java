@@ -112,6 +112,29 @@ class PeerTransportIT {
   }
 
   @Test
+  void peerHangs_cannotBeDialedAgain_itsSilentConnectionIsNoFallback() throws Exception {
+    PeerTransport first = start(FIRST_IDENTITY, limits(LIMITS.initialBackoff(), 1), firstEvents);
+    PeerTransport second = start(SECOND_IDENTITY, LIMITS, secondEvents);
+    try (DisconnectingProxy toFirst = new DisconnectingProxy(listen(first, FIRST_IDENTITY, 0));
+        DisconnectingProxy toSecond = new DisconnectingProxy(listen(second, SECOND_IDENTITY, 0))) {
+      first.links().update(Map.of(SECOND, List.of(PeerAddress.plaintext(toSecond.address()))));
+      second.links().update(Map.of(FIRST, List.of(PeerAddress.plaintext(toFirst.address()))));
+      firstEvents.await("round trip 2");
+      secondEvents.await("round trip 1");
+      var nowhere = UnixDomainSocketAddress.of(directory.resolve("nowhere"));
+      first.links().update(Map.of(SECOND, List.of(PeerAddress.plaintext(nowhere))));
+
+      toFirst.discardBytes();
+      toSecond.discardBytes();
+
+      firstEvents.await("disconnected 2 OUTGOING");
+      firstEvents.await("failed to connect 2");
+      firstEvents.await("failed to connect 2");
+      assertThat(firstEvents.events).containsOnlyOnce("connected 2 OUTGOING");
+    }
+  }
+
+  @Test
   void membersOnUnixSockets_measureRoundTripTime() throws Exception {
     PeerTransport first = start(FIRST_IDENTITY, LIMITS, firstEvents);
     PeerTransport second = start(SECOND_IDENTITY, LIMITS, secondEvents);

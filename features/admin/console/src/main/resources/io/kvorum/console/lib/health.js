@@ -47,21 +47,5 @@ async function loadHealth(signal, previous) {
   const samples = [...known, ...(report.samples ?? [])].filter(
     ({ time_millis }) => num(time_millis) > now - HISTORY_MILLIS && num(time_millis) <= now,
   );
-  return { report: previous ? keepDown(report, previous.report) : report, samples };
-}
-
-/**
- * A hung member can appear to be connected again, which makes it `slow`. Only a response shows that
- * it is no longer down.
- *
- * @type {(report: DoctorResponse, previous: DoctorResponse) => DoctorResponse}
- */
-function keepDown(report, previous) {
-  const down = previous.members
-    .filter(({ role, slow }) => !role && !slow)
-    .map(({ member }) => member.id);
-  const members = report.members.map((health) =>
-    down.includes(health.member.id) ? { ...health, slow: false } : health,
-  );
-  return { ...report, members };
+  return { report, samples };
 }
