@@ -8,6 +8,7 @@ import io.kvorum.proto.admin.Excerpt;
 import io.kvorum.proto.admin.SearchMatch;
 import io.kvorum.proto.admin.SearchRequest;
 import io.kvorum.proto.admin.SearchResponse;
+import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -60,16 +61,20 @@ final class SearchCommand implements Runnable {
             .setScope(scope())
             .setAt(revision.selector())
             .setLimit(limit)
+            .setSkipSlow(true)
             .setRevealSecrets(secrets.reveals());
     keys.span().ifPresent(request::setSpan);
     AdminSession session = new AdminSession(context);
     TextTable table = new TextTable(context::println, ">REVISION", "KEY", "MATCH IN VALUE");
+    AtomicLong skipped = new AtomicLong();
     SearchResponse last =
         session.printStream(
             AdminClient::search,
             request.build(),
             response -> {
               response.getMatchesList().forEach(match -> add(table, match));
+              skipped.addAndGet(
+                  response.getMatchesList().stream().filter(SearchMatch::getTimedOut).count());
               table.flush();
             });
     if (last.getMore()) {
@@ -77,6 +82,10 @@ final class SearchCommand implements Runnable {
     } else if (table.isEmpty() && !session.printer().isJson()) {
       context.warn(
           keys.singleKey().isEmpty() ? "No matches." : "No matches. For a prefix, add --prefix.");
+    }
+    if (skipped.get() > 0) {
+      throw new CommandException(
+          Humanize.count(skipped.get(), "key") + " took too long to search; use a simpler pattern");
     }
   }
 
@@ -95,6 +104,9 @@ final class SearchCommand implements Runnable {
     table.add(
         match.getModRevision(),
         Escaping.key(match.getKey()),
-        Escaping.text((excerpt.getBefore() + excerpt.getMatch() + excerpt.getAfter()).strip()));
+        match.getTimedOut()
+            ? "(not searched)"
+            : Escaping.text(
+                (excerpt.getBefore() + excerpt.getMatch() + excerpt.getAfter()).strip()));
   }
 }

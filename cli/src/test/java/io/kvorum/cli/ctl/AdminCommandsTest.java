@@ -8,6 +8,7 @@ import io.kvorum.cli.ctl.CtlFixture.CtlResult;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.DoctorRequest;
 import io.kvorum.proto.admin.DoctorResponse;
+import io.kvorum.proto.admin.SearchRequest;
 import io.kvorum.proto.etcd.AuthGrpc;
 import io.kvorum.proto.etcd.KVGrpc;
 import java.util.concurrent.atomic.AtomicLong;
@@ -172,6 +173,23 @@ class AdminCommandsTest {
             HISTORY   SHARE  WRITER
              1000 B  100.0%  bob
             """);
+  }
+
+  @Test
+  void search_oneValueIsSlow_namesItListsTheRestAndFails() {
+    ctl.server.respond(
+        AdminGrpc.getSearchMethod(),
+        "matches { key: 'slow' timed_out: true } matches { key: 'next' }");
+
+    var result = ctl.run("search text");
+
+    assertThat(ctl.server.requests(SearchRequest.class))
+        .singleElement()
+        .matches(SearchRequest::getSkipSlow);
+    assertThat(result.stdout().toStringUtf8())
+        .containsSubsequence("slow", "(not searched)", "next");
+    assertThat(result.stderr()).contains("1 key took too long");
+    assertThat(result.exitCode()).isOne();
   }
 
   @Test

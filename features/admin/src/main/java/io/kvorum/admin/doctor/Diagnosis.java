@@ -51,7 +51,7 @@ final class Diagnosis {
                 StorageChecks.quota(cluster),
                 StorageChecks.history(cluster, historySource),
                 StorageChecks.compaction(cluster),
-                StorageChecks.undo(cluster),
+                StorageChecks.undo(cluster, isRoot),
                 StorageChecks.snapshot(cluster),
                 RefusalCheck.refusals(cluster, isRoot),
                 ActionCheck.actions(cluster),

@@ -150,23 +150,26 @@ final class StorageChecks {
   }
 
   /// Any member can serve an undo, so only the shortest window is certain.
-  static Findings undo(ClusterReport cluster) {
+  static Findings undo(ClusterReport cluster, boolean isRoot) {
     Findings findings = new Findings("undo");
     cluster.reports().stream()
         .max(
             Comparator.comparingLong(
                 report -> report.getHistory().getUndoWindow().getOldestRevision()))
-        .ifPresent(shortest -> describeUndo(shortest, findings));
+        .ifPresent(shortest -> describeUndo(shortest, isRoot, findings));
     return findings;
   }
 
-  private static void describeUndo(HealthReport report, Findings findings) {
+  private static void describeUndo(HealthReport report, boolean isRoot, Findings findings) {
     HealthReport.UndoWindow window = report.getHistory().getUndoWindow();
     String reach =
-        "Undo reaches back to revision %d%s."
+        "Undo reaches back to revision %d%s.%s"
             .formatted(
                 window.getOldestRevision(),
-                window.hasAgeMillis() ? ", " + duration(window.getAgeMillis()) + " ago" : "");
+                window.hasAgeMillis() ? ", " + duration(window.getAgeMillis()) + " ago" : "",
+                isRoot
+                    ? ""
+                    : " That holds only for root. For you, the history starts at the latest compaction.");
     switch (window.getLimit()) {
       case DISABLED ->
           findings.add(

@@ -238,6 +238,8 @@ class DiagnosisTest {
     assertThat(diagnose().getFindings(0).getMessage())
         .isEqualTo(
             "Undo reaches back to revision 40, 10 minutes ago. The undo window of n3 was cut short to free disk space.");
+    assertThat(diagnose(/* isRoot= */ false).getFindings(0).getMessage())
+        .contains("For you, the history starts at the latest compaction.");
   }
 
   @Test

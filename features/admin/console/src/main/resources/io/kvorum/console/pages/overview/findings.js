@@ -1,7 +1,6 @@
 import { Icon } from "../../components/icon.js";
 import { Card } from "../../components/layout.js";
 import { formatCount, formatTime } from "../../lib/format.js";
-import { session } from "../../lib/session.js";
 import { html } from "../../vendor/preact.js";
 
 /** @import { DoctorResponse, Finding } from "../../lib/messages.js" */
@@ -70,7 +69,6 @@ function Findings({ findings }) {
             </span>
             <div>
               <p>${withCode(message)}</p>
-              ${check === "undo" && session.value.unprivileged && html`<p>That holds only for root. For you, the history starts at the latest compaction.</p>`}
               ${remedy && html`<p class="muted">${withCode(remedy)}</p>`}
             </div>
           </li>
