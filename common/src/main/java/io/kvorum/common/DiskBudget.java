@@ -33,8 +33,13 @@ public final class DiskBudget {
     return dataReserveBytes * 3 / 2;
   }
 
-  /// Returns the free space that a backup needs. The store's size, as counted against the quota,
-  /// approximates both the file size and the space needed for sorting.
+  /// Returns what a backup leaves on the store's disk while it sorts, and pins the store's files.
+  public static long backupSourceReserveBytes(long storeBytes) {
+    return Math.min(BACKUP_RESERVE_BYTES, dataReserveBytes(storeBytes));
+  }
+
+  /// Returns the free space that a backup's file needs. The store's size, as counted against the
+  /// quota, approximates that of the file.
   public static long backupBytes(long storeBytes) {
     return storeBytes + BACKUP_RESERVE_BYTES;
   }

@@ -6,6 +6,7 @@ import io.kvorum.mvcc.rocks.InsufficientSpaceException;
 import io.kvorum.mvcc.rocks.StateDb;
 import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StorageEngine;
+import io.kvorum.mvcc.rocks.StorageEngine.Scope;
 import io.kvorum.mvcc.rocks.ValueTable;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -92,14 +93,31 @@ final class DbMaintenance implements AutoCloseable {
     return thread.start(this::compactNow);
   }
 
-  /// Rewrites all files to reclaim the space used by deleted rows. Can take minutes.
-  CompletableFuture<Void> rewrite() {
+  /// Rewrites files to reclaim the space used by deleted rows. Can take minutes.
+  ///
+  /// With [Scope#KEYS], no row of the history is deleted, because RocksDB could then rewrite all of
+  /// its files by itself.
+  CompletableFuture<Void> rewrite(Scope scope) {
     CompletableFuture<Void> future = new CompletableFuture<>();
-    deleteObsoleteRows(
-        future,
-        start ->
-            thread.runAfterCommit(future, () -> rewriteNow(StorageEngine::compactAll, future)));
+    if (scope == Scope.ALL) {
+      deleteObsoleteRows(future, start -> rewriteAfterCommit(scope, future));
+    } else {
+      thread.runAfter(compact(), future, () -> rewriteAfterCommit(scope, future));
+    }
     return future;
+  }
+
+  private void rewriteAfterCommit(Scope scope, CompletableFuture<Void> future) {
+    Consumer<StorageEngine> rewrite =
+        engine -> {
+          if (scope == Scope.ALL && engine.canRewrite(Scope.ALL)) {
+            engine.compactAll();
+          } else {
+            engine.compactKeys();
+            scheduleBlobCollection();
+          }
+        };
+    thread.runAfterCommit(future, () -> rewriteNow(Scope.KEYS, rewrite, future));
   }
 
   /// The first step of a [StoreErasure]: deletes every row that holds a version or a key from
@@ -121,7 +139,7 @@ final class DbMaintenance implements AutoCloseable {
 
   /// See [StorageEngine#replaceAllFiles]. Can take minutes.
   CompletableFuture<Void> replaceAllFiles() {
-    return thread.start(future -> rewriteNow(StorageEngine::replaceAllFiles, future));
+    return thread.start(future -> rewriteNow(Scope.ALL, StorageEngine::replaceAllFiles, future));
   }
 
   /// Flushes, deletes what precedes the undo window, and passes the window's start to `next`.
@@ -146,11 +164,12 @@ final class DbMaintenance implements AutoCloseable {
                 }));
   }
 
-  private void rewriteNow(Consumer<StorageEngine> rewrite, CompletableFuture<Void> future) {
+  private void rewriteNow(
+      Scope required, Consumer<StorageEngine> rewrite, CompletableFuture<Void> future) {
     try {
       thread.withCurrentDb(
           (db, ignored) -> {
-            db.engine().checkSpaceForRewrite(); // the preceding steps can take a long time
+            db.engine().checkSpaceForRewrite(required); // the preceding steps can take a long time
             rewrite.accept(db.engine());
           });
       future.complete(null);

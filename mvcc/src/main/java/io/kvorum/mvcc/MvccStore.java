@@ -14,13 +14,13 @@ import io.kvorum.mvcc.rocks.SnapshotView;
 import io.kvorum.mvcc.rocks.StateDb;
 import io.kvorum.mvcc.rocks.StateDbOptions;
 import io.kvorum.mvcc.rocks.StateRecord;
+import io.kvorum.mvcc.rocks.StorageEngine.Scope;
 import io.kvorum.mvcc.rocks.StorageException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
@@ -489,7 +489,7 @@ public final class MvccStore implements AutoCloseable {
   /// @throws InsufficientSpaceException if it does not
   public void checkSpaceForDefragmentation() {
     try (ReadTxn txn = read()) {
-      txn.pinnedState().database().engine().checkSpaceForRewrite();
+      txn.pinnedState().database().engine().checkSpaceForRewrite(Scope.KEYS);
     } catch (IllegalStateException e) {
       if (!closed) {
         throw e;
@@ -499,13 +499,15 @@ public final class MvccStore implements AutoCloseable {
 
   /// Rewrites all files to drop deleted rows, blocking until done or until the store is closed.
   /// Reads and commits must continue meanwhile because, as with [#compactPhysically], part of the
-  /// work piggybacks on the applier's commits.
+  /// work piggybacks on the applier's commits. Without room for a copy of all files, it rewrites
+  /// those of [Scope#KEYS].
   ///
-  /// @throws InsufficientSpaceException if the disk has no room for a copy of the files
+  /// @throws InsufficientSpaceException if the disk has no room for a copy of those either
   public void defragment() {
     try {
-      await(maintenance.rewrite());
-    } catch (CancellationException | CompletionException | RejectedExecutionException e) {
+      boolean hasRoom = withPinnedState(it -> it.database().engine().canRewrite(Scope.ALL));
+      await(maintenance.rewrite(hasRoom ? Scope.ALL : Scope.KEYS));
+    } catch (IllegalStateException | CompletionException | RejectedExecutionException e) {
       if (e.getCause() instanceof InsufficientSpaceException noSpace) {
         throw noSpace;
       }

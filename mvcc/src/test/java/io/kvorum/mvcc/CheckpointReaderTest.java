@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.checkpoint.CheckpointReader;
+import io.kvorum.mvcc.checkpoint.CheckpointReader.Spill;
 import io.kvorum.mvcc.checkpoint.CheckpointReader.Version;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,6 +14,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /// Compares the backup data read from a checkpoint with the naive model.
 class CheckpointReaderTest {
@@ -42,18 +45,20 @@ class CheckpointReaderTest {
             member.compactPhysically();
           }
           member.dropDeadRows(random);
-          check(member.store(), model, checkpointDir.resolve("checkpoint-" + i), "seed " + seed);
+          Path checkpoint = checkpointDir.resolve("checkpoint-" + i);
+          member.store().checkpoint(checkpoint);
+          check(model, checkpoint, i % 2 == 0 ? Spill.RECORDS : Spill.KEYS, "seed " + seed);
         }
       }
     }
   }
 
-  private void check(MvccStore store, NaiveStore model, Path checkpointDir, String seed)
+  private void check(NaiveStore model, Path checkpointDir, Spill spill, String seed)
       throws IOException {
-    store.checkpoint(checkpointDir);
     List<Version> versions = new ArrayList<>();
     List<LeaseRecord> leases = new ArrayList<>();
-    try (CheckpointReader checkpoint = CheckpointReader.open(checkpointDir, directory)) {
+    try (CheckpointReader checkpoint =
+        CheckpointReader.open(checkpointDir, directory, spill, _ -> {})) {
       assertThat(checkpoint.metadata().currentRevision()).isEqualTo(model.currentRevision());
       assertThat(checkpoint.metadata().compactedRevision()).isEqualTo(model.compacted());
       checkpoint.forEachVersion(CheckpointReader.Values.STORED, versions::add);
@@ -87,8 +92,10 @@ class CheckpointReaderTest {
     assertThat(leases).hasSize(LogScript.leases().length);
   }
 
-  @Test
-  void keyDeletedAndRecreatedAtCompactedRevision_checkpointHasBothVersions() throws Exception {
+  @ParameterizedTest
+  @EnumSource
+  void keyDeletedAndRecreatedAtCompactedRevision_checkpointHasBothVersions(Spill spill)
+      throws Exception {
     try (TestStore store = TestStore.in(directory.resolve("db"))) {
       store.put("a", "old");
       store.put("b", "kept");
@@ -106,7 +113,7 @@ class CheckpointReaderTest {
 
     List<String> versions = new ArrayList<>();
     try (CheckpointReader checkpoint =
-        CheckpointReader.open(directory.resolve("checkpoint"), directory)) {
+        CheckpointReader.open(directory.resolve("checkpoint"), directory, spill, _ -> {})) {
       checkpoint.forEachVersion(
           CheckpointReader.Values.STORED, version -> versions.add(format(version)));
     }

@@ -20,6 +20,8 @@ import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.SnapshotRequest;
+import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.health.Finding;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,6 +40,7 @@ class NearlyFullDiskIT {
   private static final int DISK_MIB = 400;
   private static final String TOLERANCE = "kvorum_cluster_failure_tolerance";
   private static final String BASE_BYTES = "kvorum_backup_last_size_bytes";
+  private static final String WINDOW_BYTES = "kvorum_undo_window_bytes";
   private static final String REJECTING = "kvorum_disk_rejecting_writes";
 
   @TempDir private Path directory;
@@ -164,6 +167,70 @@ class NearlyFullDiskIT {
       disk(member).freeSpace();
       var _ = member.maintenance().defragment(DefragmentRequest.getDefaultInstance());
     }
+  }
+
+  /// The store has 30 MiB of values that are small enough to be part of their records, and a backup
+  /// leaves 126 MiB. That leaves room to sort the keys, but not the records.
+  @Test
+  void noSpaceForACopyOfTheStore_backupStreamed_equalsOneWithSpace() throws Exception {
+    try (Cluster cluster = Cluster.builder(directory).size(1).diskMebibytes(1024).start()) {
+      ClusterMember member = cluster.member(0);
+      rewriteAndCompact(member, 30, 1);
+      ByteString expected = streamBackup(member);
+      disk(member).fillUntilFree(145);
+
+      assertThat(streamBackup(member)).isEqualTo(expected);
+
+      disk(member).fillUntilFree(100);
+      assertThatThrownBy(() -> streamBackup(member)).hasMessageContaining("a backup requires");
+    }
+  }
+
+  @Test
+  void noSpaceForACopyOfTheUndoWindow_defragment_finishesAndKeepsTheWindow() throws Exception {
+    try (Cluster cluster = Cluster.builder(directory).size(1).diskMebibytes(1024).start()) {
+      ClusterMember member = cluster.member(0);
+      rewriteAndCompact(member, 2, 50);
+      disk(member).fillUntilFree(230);
+
+      var _ = member.maintenance().defragment(DefragmentRequest.getDefaultInstance());
+
+      awaitMetric(member, "etcd_disk_backend_defrag_duration_seconds_count", 1);
+      assertThat(member.process().metric(WINDOW_BYTES)).isGreaterThan(98 << 20);
+    }
+  }
+
+  /// Writes keys of 1 KiB, and compacts all but their last versions into the undo window.
+  private static void rewriteAndCompact(ClusterMember member, int mebibytes, int times) {
+    SplittableRandom random = new SplittableRandom(59);
+    byte[] value = new byte[1 << 10];
+    long revision = 0;
+    for (int key = 0; key < times * (mebibytes << 10); ) {
+      TxnRequest.Builder txn = TxnRequest.newBuilder();
+      for (; txn.getSuccessCount() < 128; key++) {
+        random.nextBytes(value);
+        txn.addSuccessBuilder()
+            .getRequestPutBuilder()
+            .setKey(ByteString.copyFromUtf8("k" + key % (mebibytes << 10)))
+            .setValue(ByteString.copyFrom(value));
+      }
+      revision = member.kv().txn(txn.build()).getHeader().getRevision();
+    }
+    var _ =
+        member
+            .kv()
+            .compact(
+                CompactionRequest.newBuilder().setRevision(revision).setPhysical(true).build());
+  }
+
+  /// Returns the last message, which is the digest.
+  private static ByteString streamBackup(ClusterMember member) {
+    ByteString last = ByteString.EMPTY;
+    var responses = member.maintenance().snapshot(SnapshotRequest.getDefaultInstance());
+    while (responses.hasNext()) {
+      last = responses.next().getBlob();
+    }
+    return last;
   }
 
   /// A store of 40 MiB rejects writes below 144 MiB of free space, and its archive leaves 216 MiB.

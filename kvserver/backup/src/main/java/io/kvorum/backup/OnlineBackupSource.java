@@ -8,6 +8,7 @@ import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.CheckpointMetadata;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.checkpoint.CheckpointReader;
+import io.kvorum.mvcc.checkpoint.CheckpointReader.Spill;
 import io.kvorum.mvcc.checkpoint.CheckpointReader.Values;
 import io.kvorum.mvcc.checkpoint.IncrementalSync;
 import io.kvorum.mvcc.rocks.StorageException;
@@ -113,10 +114,9 @@ public final class OnlineBackupSource {
   /// Streams a backup of the latest applied state to `target` and returns its SHA-256.
   public ByteString sendTo(Target target) throws IOException {
     try (Permit permit = new Permit()) {
-      target.checkAborted();
-      requireFreeSpace(DiskBudget.backupBytes(store.sizeBytes()));
+      checkCanContinue(target, 0);
       Path workDirectory = Files.createTempDirectory(tempDirectory, "backup-");
-      try (CheckpointReader checkpoint = createCheckpoint(workDirectory)) {
+      try (CheckpointReader checkpoint = createCheckpoint(workDirectory, target)) {
         if (ClusterState.load(checkpoint.metadata()::find).isCopying()) {
           throw new IOException("the standby has no complete copy of its source yet");
         }
@@ -134,10 +134,21 @@ public final class OnlineBackupSource {
     }
   }
 
-  private CheckpointReader createCheckpoint(Path workDirectory) {
+  private CheckpointReader createCheckpoint(Path workDirectory, Target target) {
     Path directory = workDirectory.resolve("checkpoint");
     store.checkpoint(directory);
-    return CheckpointReader.open(directory, workDirectory);
+    return CheckpointReader.open(
+        directory, workDirectory, chooseSpill(), bytes -> checkCanContinue(target, bytes));
+  }
+
+  /// Sorting whole records is faster, but only done with space to spare: for them, for a target on
+  /// the same disk, and for everything else that the member writes.
+  private Spill chooseSpill() {
+    long storeBytes = store.sizeBytes();
+    long spareBytes =
+        FileOperations.usableBytes(tempDirectory)
+            - DiskBudget.backgroundBackupReserveBytes(storeBytes);
+    return spareBytes >= 2 * storeBytes ? Spill.RECORDS : Spill.KEYS;
   }
 
   /// A permit to take a checkpoint and run its first pass. The constructor blocks until one is
@@ -199,20 +210,21 @@ public final class OnlineBackupSource {
 
           @Override
           public void write(byte[] bytes, int from, int length) throws IOException {
-            if (Thread.currentThread().isInterrupted()) {
-              throw new InterruptedIOException("interrupted while writing a backup");
-            }
-            target.checkAborted();
-            // The checkpoint pins files that the store has deleted.
-            requireFreeSpace(DiskBudget.BACKUP_RESERVE_BYTES);
+            checkCanContinue(target, 0);
             ioConsumer.accept(ByteBuffer.wrap(bytes, from, length));
           }
         };
     return new BufferedOutputStream(checkedStream, CHUNK_BYTES);
   }
 
-  /// Checks the disk that holds the store.
-  private void requireFreeSpace(long requiredBytes) throws IOException {
+  /// The store's disk can fill even if the sort writes nothing, because the checkpoint pins files
+  /// that the store has deleted.
+  private void checkCanContinue(Target target, int spillBytes) throws IOException {
+    if (Thread.currentThread().isInterrupted()) {
+      throw new InterruptedIOException("interrupted while writing a backup");
+    }
+    target.checkAborted();
+    long requiredBytes = DiskBudget.backupSourceReserveBytes(store.sizeBytes()) + spillBytes;
     long usable = FileOperations.usableBytes(tempDirectory);
     if (usable < requiredBytes) {
       throw new IOException(

@@ -1,5 +1,7 @@
 package io.kvorum.mvcc.checkpoint;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.mvcc.Change;
@@ -21,7 +23,9 @@ import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import io.kvorum.mvcc.rocks.ValueTable;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -37,14 +41,23 @@ public final class CheckpointReader implements AutoCloseable {
 
   private static final byte[] MIN_KEY = {};
 
+  /// The location of a record in the `latest` column family. Any other is a history entry's
+  /// revision.
+  private static final byte[] IN_LATEST = {};
+
   private final CheckpointView view;
   private final CheckpointMetadata metadata;
   private final Path tempDir;
+  private final Spill spill;
+  private final IoConsumer<Integer> beforeSpill;
   private byte[] zeros = {};
   private @Nullable VersionSorter
       compactedVersions; // the versions at the compacted revision; built lazily
 
-  private CheckpointReader(CheckpointView view, Path tempDir) {
+  private CheckpointReader(
+      CheckpointView view, Path tempDir, Spill spill, IoConsumer<Integer> beforeSpill) {
+    this.spill = spill;
+    this.beforeSpill = beforeSpill;
     this.tempDir = tempDir;
     this.view = view;
     this.metadata = CheckpointMetadata.of(view);
@@ -69,14 +82,25 @@ public final class CheckpointReader implements AutoCloseable {
     BLANK
   }
 
+  /// What the external sort writes to disk for each version.
+  public enum Spill {
+    /// The key and the record, which includes a small value. That can be a copy of the store.
+    RECORDS,
+    /// The key and where its record is. Each pass then has to look up every record.
+    KEYS
+  }
+
   /// Opens the checkpoint in `directory`. Throws [io.kvorum.mvcc.rocks.StoreOpenException] or
   /// [StorageException] on failure.
   ///
   /// @param tempDir a scratch directory for RocksDB and the external sort
-  public static CheckpointReader open(Path directory, Path tempDir) {
+  /// @param beforeSpill receives the number of bytes that the sort is about to write, and can throw
+  ///   to abort it
+  public static CheckpointReader open(
+      Path directory, Path tempDir, Spill spill, IoConsumer<Integer> beforeSpill) {
     CheckpointView view = CheckpointView.open(directory, tempDir);
     try {
-      return new CheckpointReader(view, tempDir);
+      return new CheckpointReader(view, tempDir, spill, beforeSpill);
     } catch (RuntimeException e) {
       view.close();
       throw e;
@@ -123,14 +147,16 @@ public final class CheckpointReader implements AutoCloseable {
     try {
       if (compactedRevision > 0) {
         if (compactedVersions == null) {
-          compactedVersions = new VersionSorter(tempDir.resolve("versions"), SORT_BUFFER_BYTES);
+          compactedVersions =
+              new VersionSorter(tempDir.resolve("versions"), SORT_BUFFER_BYTES, beforeSpill);
           addCompactedVersions(compactedRevision, history, compactedVersions);
         }
         DistinctRevisions revisions = new DistinctRevisions();
         compactedVersions.forEach(
-            entry ->
-                consumer.accept(
-                    load(revisions.next(entry.record()), entry.key(), entry.record(), values)));
+            entry -> {
+              StoredRecord record = recordOf(entry, history);
+              consumer.accept(load(revisions.next(record), entry.key(), record, values));
+            });
       }
       try (HistoryIterator changes =
           history.scan(compactedRevision + 1, metadata.currentRevision())) {
@@ -180,7 +206,7 @@ public final class CheckpointReader implements AutoCloseable {
       for (; rows.isValid(); rows.next()) {
         StoredRecord latest = StoredRecord.parse(rows.value());
         if (latest.modRevision() <= compactedRevision) {
-          sorter.add(rows.key(), latest);
+          add(sorter, rows.key(), latest, IN_LATEST);
         }
       }
     }
@@ -189,15 +215,43 @@ public final class CheckpointReader implements AutoCloseable {
         StoredRecord oldRecord = entry.oldRecord();
         if (entry.mainRevision() == compactedRevision) {
           if (!entry.newRecord().isLive()) {
-            sorter.add(entry.key(), entry.newRecord());
+            add(sorter, entry.key(), entry.newRecord(), locationOf(entry));
           }
         } else if (oldRecord != null
             && oldRecord.isLive()
             && oldRecord.modRevision() <= compactedRevision) {
-          sorter.add(entry.key(), oldRecord);
+          add(sorter, entry.key(), oldRecord, locationOf(entry));
         }
       }
     }
+  }
+
+  private static byte[] locationOf(HistoryEntry entry) {
+    return ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
+        .putLong(entry.mainRevision())
+        .putInt(entry.subRevision())
+        .array();
+  }
+
+  private void add(VersionSorter sorter, byte[] key, StoredRecord record, byte[] location)
+      throws IOException {
+    Revision revision = new Revision(record.modRevision(), record.modSubRevision());
+    sorter.add(revision, key, spill == Spill.RECORDS ? record.encoded() : location);
+  }
+
+  /// Returns the record that [#addCompactedVersions] has added.
+  private StoredRecord recordOf(VersionSorter.Entry sorted, HistoryTable history) {
+    if (spill == Spill.RECORDS) {
+      return StoredRecord.parse(sorted.payload());
+    }
+    if (Arrays.equals(sorted.payload(), IN_LATEST)) {
+      return StoredRecord.parse(requireNonNull(view.get(ColumnFamily.LATEST, sorted.key())));
+    }
+    ByteBuffer location = ByteBuffer.wrap(sorted.payload());
+    HistoryEntry entry = history.entry(location.getLong(), location.getInt());
+    return entry.mainRevision() == metadata.compactedRevision()
+        ? entry.newRecord()
+        : requireNonNull(entry.oldRecord());
   }
 
   @Override

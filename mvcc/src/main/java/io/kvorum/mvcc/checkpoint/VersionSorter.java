@@ -1,8 +1,8 @@
 package io.kvorum.mvcc.checkpoint;
 
 import io.kvorum.common.PrivateFiles;
+import io.kvorum.mvcc.Revision;
 import io.kvorum.mvcc.checkpoint.CheckpointReader.IoConsumer;
-import io.kvorum.mvcc.rocks.StoredRecord;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
 import java.io.EOFException;
@@ -24,7 +24,7 @@ import java.util.PriorityQueue;
 /// might not fit on the heap. Rows have the same layout in memory and on disk:
 ///
 /// ```
-/// main 8 B | sub 4 B | key size 4 B | record size 4 B | key | record
+/// main 8 B | sub 4 B | key size 4 B | payload size 4 B | key | payload
 /// ```
 ///
 /// Not thread-safe.
@@ -35,6 +35,7 @@ final class VersionSorter implements Closeable {
 
   private final FileChannel file;
   private final OutputStream out;
+  private final IoConsumer<Integer> beforeSpill;
   private final List<Row> bufferedRows = new ArrayList<>();
   private final List<Run> runs = new ArrayList<>();
   private ByteBuffer rows;
@@ -44,16 +45,18 @@ final class VersionSorter implements Closeable {
   /// memory access while sorting.
   private record Row(long mainRevision, int subRevision, int start, int size) {}
 
-  /// A key and one of its records.
+  /// A key, and its record or where to find it.
   @SuppressWarnings("ArrayRecordComponent") // short-lived and never compared
-  record Entry(byte[] key, StoredRecord record) {}
+  record Entry(byte[] key, byte[] payload) {}
 
   /// A sorted run in the spill file.
   private record Run(long fileOffset, int count) {}
 
   /// @param path a temporary file to create; it is deleted on [#close] or when the process exits
   /// @param memoryBytes the size of the sort buffer. Its index can double the heap usage
-  VersionSorter(Path path, int memoryBytes) throws IOException {
+  /// @param beforeSpill receives the size of each run before it is written, and can throw to abort
+  VersionSorter(Path path, int memoryBytes, IoConsumer<Integer> beforeSpill) throws IOException {
+    this.beforeSpill = beforeSpill;
     this.file =
         PrivateFiles.open(
             path,
@@ -79,26 +82,27 @@ final class VersionSorter implements Closeable {
         : Integer.compare(subRevision, otherSubRevision);
   }
 
-  void add(byte[] key, StoredRecord record) throws IOException {
-    int size = HEADER_BYTES + key.length + record.encodedSize();
+  void add(Revision revision, byte[] key, byte[] payload) throws IOException {
+    int size = HEADER_BYTES + key.length + payload.length;
     if (size > rows.remaining()) {
       spillRun();
       ensureCapacity(size);
     }
     int start = rows.position();
-    bufferedRows.add(new Row(record.modRevision(), record.modSubRevision(), start, size));
-    rows.putLong(record.modRevision())
-        .putInt(record.modSubRevision())
+    bufferedRows.add(new Row(revision.main(), revision.sub(), start, size));
+    rows.putLong(revision.main())
+        .putInt(revision.sub())
         .putInt(key.length)
-        .putInt(record.encodedSize())
-        .put(key);
-    record.copyTo(rows);
+        .putInt(payload.length)
+        .put(key)
+        .put(payload);
   }
 
   private void spillRun() throws IOException {
     if (bufferedRows.isEmpty()) {
       return;
     }
+    beforeSpill.accept(rows.position());
     bufferedRows.sort(
         (a, b) -> compare(a.mainRevision(), a.subRevision(), b.mainRevision(), b.subRevision()));
     runs.add(new Run(fileBytes, bufferedRows.size()));
@@ -157,14 +161,14 @@ final class VersionSorter implements Closeable {
 
     Entry next() throws IOException {
       byte[] key = new byte[buffer.getInt()];
-      byte[] record = new byte[buffer.getInt()];
+      byte[] payload = new byte[buffer.getInt()];
       readFully(key);
-      readFully(record);
+      readFully(payload);
       remaining--;
       if (remaining > 0) {
         readRevision();
       }
-      return new Entry(key, StoredRecord.parse(record));
+      return new Entry(key, payload);
     }
 
     private void readFully(byte[] target) throws IOException {

@@ -283,22 +283,33 @@ final class RocksEngine implements StorageEngine {
   }
 
   @Override
-  public void checkSpaceForRewrite() {
-    long requiredBytes = fileBytes() + DiskBudget.REWRITE_RESERVE_BYTES;
+  public long bytesToRewrite(Scope scope) {
+    long requiredBytes = DiskBudget.REWRITE_RESERVE_BYTES;
+    if (scope == Scope.ALL) {
+      requiredBytes += property(ColumnFamily.VALUE, "rocksdb.total-blob-file-size");
+    }
     for (ColumnFamily columnFamily : ColumnFamily.values()) {
+      if (scope == Scope.ALL || columnFamily != ColumnFamily.HISTORY) {
+        requiredBytes += property(columnFamily, "rocksdb.total-sst-files-size");
+      }
       requiredBytes += property(columnFamily, "rocksdb.cur-size-all-mem-tables");
     }
-    long usableBytes = usableDiskBytes();
-    if (usableBytes < requiredBytes) {
-      throw new InsufficientSpaceException(requiredBytes, usableBytes);
+    return requiredBytes;
+  }
+
+  @Override
+  public void compactKeys() {
+    for (ColumnFamily columnFamily : ColumnFamily.values()) {
+      if (columnFamily != ColumnFamily.HISTORY) {
+        compact(columnFamily);
+      }
     }
   }
 
   @Override
   public void compactAll() {
-    for (ColumnFamily columnFamily : ColumnFamily.values()) {
-      compact(columnFamily);
-    }
+    compactKeys();
+    compact(ColumnFamily.HISTORY);
     BlobGarbageCollector.collectAll(this);
   }
 
@@ -423,7 +434,8 @@ final class RocksEngine implements StorageEngine {
     return bytes;
   }
 
-  long usableDiskBytes() {
+  @Override
+  public long usableDiskBytes() {
     return FileOperations.usableBytes(location);
   }
 

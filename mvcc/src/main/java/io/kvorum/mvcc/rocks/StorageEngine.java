@@ -95,11 +95,39 @@ public interface StorageEngine extends StateView, AutoCloseable {
   /// Calls must not overlap.
   boolean collectGarbage();
 
-  /// Checks that the disk has room for [#compactAll], which writes a copy of the files before it
-  /// deletes them.
+  /// What a rewrite covers.
+  enum Scope {
+    /// Every file.
+    ALL,
+    /// Everything but the history and the large values, which hold nearly all of the undo window.
+    KEYS
+  }
+
+  /// Returns the free space that a rewrite needs. It writes a copy of the files before it deletes
+  /// them.
+  long bytesToRewrite(Scope scope);
+
+  /// Returns the free space of the database's disk.
+  long usableDiskBytes();
+
+  /// Returns whether the disk has room for a rewrite.
+  default boolean canRewrite(Scope scope) {
+    return usableDiskBytes() >= bytesToRewrite(scope);
+  }
+
+  /// Checks that the disk has room for a rewrite.
   ///
   /// @throws InsufficientSpaceException if it does not
-  void checkSpaceForRewrite();
+  default void checkSpaceForRewrite(Scope scope) {
+    long requiredBytes = bytesToRewrite(scope);
+    long usableBytes = usableDiskBytes();
+    if (usableBytes < requiredBytes) {
+      throw new InsufficientSpaceException(requiredBytes, usableBytes);
+    }
+  }
+
+  /// Like [#compactAll], for [Scope#KEYS].
+  void compactKeys();
 
   /// Rewrites the entire database, dropping the deleted rows that no snapshot references.
   void compactAll();

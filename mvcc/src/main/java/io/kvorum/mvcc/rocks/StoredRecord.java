@@ -2,7 +2,6 @@ package io.kvorum.mvcc.rocks;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -231,9 +230,9 @@ public final class StoredRecord {
     System.arraycopy(bytes, from, target, offset, to - from);
   }
 
-  /// Appends the encoded record to `target`.
-  public void copyTo(ByteBuffer target) {
-    target.put(bytes, from, to - from);
+  /// Returns the encoded record, which must not be modified.
+  public byte[] encoded() {
+    return encodedSize() == bytes.length ? bytes : Arrays.copyOfRange(bytes, from, to);
   }
 
   /// Returns the reference to the value, or `null` if the value is inline; see [ValueTable#get].

@@ -32,6 +32,10 @@ class VersionSorterTest {
     return StoredRecord.parse(bytes);
   }
 
+  private static StoredRecord record(Entry entry) {
+    return StoredRecord.parse(entry.payload());
+  }
+
   private static byte[] key(Revision revision) {
     return ("key of " + revision).getBytes(StandardCharsets.UTF_8);
   }
@@ -42,10 +46,13 @@ class VersionSorterTest {
 
   private List<Entry> sorted(List<Revision> revisions, int memoryBytes) throws IOException {
     List<Entry> sorted = new ArrayList<>();
-    try (VersionSorter sort = new VersionSorter(directory.resolve("spool"), memoryBytes)) {
+    try (VersionSorter sort = new VersionSorter(directory.resolve("spool"), memoryBytes, _ -> {})) {
       for (Revision revision : revisions) {
         String value = "v".repeat((int) revision.main() * 3);
-        sort.add(key(revision), record((int) revision.main(), revision.sub(), value));
+        sort.add(
+            revision,
+            key(revision),
+            record((int) revision.main(), revision.sub(), value).encoded());
       }
       sort.forEach(sorted::add);
     }
@@ -66,12 +73,12 @@ class VersionSorterTest {
     for (int memoryBytes : new int[] {64, 700, 5_000, 1 << 20}) { // less than a row, and all rows
       List<Entry> sorted = sorted(shuffled, memoryBytes);
 
-      assertThat(sorted).extracting(entry -> revision(entry.record())).isEqualTo(revisions);
+      assertThat(sorted).extracting(entry -> revision(record(entry))).isEqualTo(revisions);
       assertThat(sorted)
           .allMatch(
               entry ->
-                  Arrays.equals(entry.key(), key(revision(entry.record())))
-                      && entry.record().valueSize() == 3 * entry.record().modRevision());
+                  Arrays.equals(entry.key(), key(revision(record(entry))))
+                      && record(entry).valueSize() == 3 * record(entry).modRevision());
       assertThat(directory).isEmptyDirectory();
     }
   }
@@ -81,9 +88,11 @@ class VersionSorterTest {
     int valueBytes = 256 << 10;
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     List<Long> allocatedBytes = new ArrayList<>();
-    try (VersionSorter sort = new VersionSorter(directory.resolve("spool"), valueBytes * 3 / 2)) {
+    try (VersionSorter sort =
+        new VersionSorter(directory.resolve("spool"), valueBytes * 3 / 2, _ -> {})) {
       for (int main = 65; main > 1; main--) { // one run each
-        sort.add(key(new Revision(main, 0)), record(main, 0, "v".repeat(valueBytes)));
+        Revision revision = new Revision(main, 0);
+        sort.add(revision, key(revision), new byte[valueBytes]);
       }
       sort.forEach(_ -> {}); // loads classes
 

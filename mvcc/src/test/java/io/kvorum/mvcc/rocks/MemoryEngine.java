@@ -304,11 +304,18 @@ public final class MemoryEngine implements StorageEngine {
   }
 
   @Override
-  public void checkSpaceForRewrite() {
-    long usableBytes = FileOperations.usableBytes(directory);
-    if (usableBytes < fileBytes) {
-      throw new InsufficientSpaceException(fileBytes, usableBytes);
-    }
+  public long bytesToRewrite(Scope scope) {
+    return fileBytes;
+  }
+
+  @Override
+  public long usableDiskBytes() {
+    return FileOperations.usableBytes(directory);
+  }
+
+  @Override
+  public void compactKeys() {
+    compactAll();
   }
 
   @Override
