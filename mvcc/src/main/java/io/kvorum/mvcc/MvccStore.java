@@ -3,8 +3,10 @@ package io.kvorum.mvcc;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.kvorum.common.FileOperations;
 import io.kvorum.common.Invariant;
 import io.kvorum.common.OwnerThread;
+import io.kvorum.mvcc.rocks.CheckpointTrimmer;
 import io.kvorum.mvcc.rocks.FailureLatch;
 import io.kvorum.mvcc.rocks.HistoryGapException;
 import io.kvorum.mvcc.rocks.InsufficientSpaceException;
@@ -16,6 +18,7 @@ import io.kvorum.mvcc.rocks.StateDbOptions;
 import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StorageEngine.Scope;
 import io.kvorum.mvcc.rocks.StorageException;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.NavigableMap;
@@ -531,6 +534,24 @@ public final class MvccStore implements AutoCloseable {
       txn.pinnedState()
           .database()
           .checkpoint(directory); // the caller decides whether a failure is fatal
+    }
+  }
+
+  /// Like [#checkpoint(Path)], but leaves out the undo window before `windowStart`. That can take
+  /// as long as rewriting the store.
+  ///
+  /// @param tempDirectory a directory on the store's disk that is emptied on every startup
+  public void checkpoint(Path directory, long windowStart, Path tempDirectory) throws IOException {
+    if (Math.min(windowStart, compactedRevision) <= retainedRevision) {
+      checkpoint(directory);
+      return;
+    }
+    Path whole = tempDirectory.resolve("whole-" + directory.getFileName());
+    try {
+      checkpoint(whole);
+      CheckpointTrimmer.trim(whole, directory, windowStart, options.nativeLibraryDirectory());
+    } finally {
+      FileOperations.deleteTree(whole);
     }
   }
 

@@ -5,9 +5,15 @@ import io.kvorum.mvcc.rocks.StateRecord;
 /// The compacted history that this member keeps for the admin API (decision 25). It starts at the
 /// *retained revision*, and ends at the compacted one. Thread-safe.
 public final class UndoWindow {
+  /// A window of this size is small beside any store.
+  private static final long SMALL_BYTES = 16L << 20;
+
+  private static final int SMALL_DIVISOR = 4;
+
   private final MvccStore store;
   private final RetentionLimits limits;
   private final DbMaintenance maintenance;
+  private volatile long neededByPeers = Long.MAX_VALUE;
 
   UndoWindow(MvccStore store, RetentionLimits limits, DbMaintenance maintenance) {
     this.store = store;
@@ -36,6 +42,24 @@ public final class UndoWindow {
     if (limits.start(state.compactedRevision()) > state.retention().revision()) {
       maintenance.compactAfterCommit();
     }
+  }
+
+  /// Returns whether a window is small enough to go along with a snapshot of its store.
+  public static boolean isSmall(long windowBytes, long storeBytes) {
+    return windowBytes <= Math.max(SMALL_BYTES, storeBytes / SMALL_DIVISOR);
+  }
+
+  /// Returns where the window should start in a snapshot for a member that has room for it.
+  public long startInSnapshots() {
+    return isSmall(bytes(), store.sizeBytes())
+        ? start()
+        : Math.min(neededByPeers, store.compactedRevision());
+  }
+
+  /// Has snapshots include the window from `revision` on, however large it is, unless the receiver
+  /// has no room. Replaces the previous call.
+  public void includeInSnapshots(long revision) {
+    neededByPeers = revision;
   }
 
   /// Keeps `revision` in the window until [#expireHolds] has been called twice.

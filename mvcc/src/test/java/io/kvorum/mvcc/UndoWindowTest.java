@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -13,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -104,6 +106,50 @@ class UndoWindowTest {
     trim(ALL, 4);
     assertThat(window().start()).isEqualTo(7);
     assertThatThrownBy(() -> valueAt("a", 6)).isInstanceOf(RevisionOutOfRangeException.class);
+  }
+
+  /// Values of 3,000 bytes are in blob files, and those of 1,500 in the history.
+  @ParameterizedTest
+  @ValueSource(ints = {1_500, 3_000})
+  void longWindow_leftOutOfACheckpoint_takesNoSpaceThereAndStaysInTheStore(int valueBytes)
+      throws IOException {
+    SplittableRandom random = new SplittableRandom(1);
+    byte[] value = new byte[valueBytes];
+    store.put("deleted", "old");
+    store.delete("deleted");
+    for (int i = 0; i < 1_000; i++) {
+      random.nextBytes(value);
+      ByteString key = bytes(i % 100 == 0 ? "once" + i : "often");
+      store.write(txn -> txn.put(key, ByteString.copyFrom(value), 0));
+    }
+    store.compact(1_000);
+    store.compactPhysically();
+    long windowBytes = window().bytes();
+
+    for (long start : new long[] {990, ALL}) {
+      Path checkpoint = directory.resolve("from-" + start);
+      store.store().checkpoint(checkpoint, start, directory);
+
+      var _ = CheckpointMetadata.verify(checkpoint, directory);
+      try (TestStore copy = TestStore.in(checkpoint, TestStore.SMALL.withUndoWindow());
+          ReadTxn txn = copy.store().read()) {
+        long expected = Math.min(start, 1_000);
+        assertThat(copy.store().undoWindow().start()).isEqualTo(expected);
+        assertThat(copy.store().undoWindow().bytes())
+            .isEqualTo((1_000 - expected) * (48 + 5 + valueBytes));
+        assertThat(txn.versions().chain(bytes("often")).at(expected).orElseThrow().load().value())
+            .hasSize(valueBytes);
+        assertThat(copy.store().fileBytes()).isLessThan(windowBytes / 10);
+        assertThat(RowDump.of(copy.store(), ColumnFamily.RETIRED)).isEmpty();
+        assertThat(copy.store().stateHash()).isEqualTo(store.store().stateHash());
+        assertThat(copy.hashKv(1_003)).isEqualTo(store.hashKv(1_003));
+      }
+    }
+
+    store.restart();
+    assertThat(window().bytes()).isEqualTo(windowBytes);
+    assertThat(valueAt("deleted", 2)).contains("old");
+    assertThat(valueAt("often", 5)).isPresent();
   }
 
   @Test

@@ -209,10 +209,14 @@ final class Archiver {
     hasLostWriterRole |= !isWriter;
     // Segments are read from the history, so ask the store to keep what is not archived yet.
     if (config.interval().isPositive()) {
-      writerState
-          .progress()
-          .flatMap(Progress::revision)
-          .ifPresent(sources.store().undoWindow()::hold);
+      Optional<Long> archived = writerState.progress().flatMap(Progress::revision);
+      archived.ifPresent(sources.store().undoWindow()::hold);
+      // A snapshot's receiver may have to continue a bucket from here, but its own directory from
+      // any earlier revision.
+      sources
+          .store()
+          .undoWindow()
+          .includeInSnapshots(archived.filter(it -> config.isShared()).orElse(-1L));
     }
     if (running.isDone() && !flushed.isDone()) {
       running.join(); // an unexpected exception resurfaces here, and ends this archiver

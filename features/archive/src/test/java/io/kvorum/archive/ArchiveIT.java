@@ -488,6 +488,26 @@ class ArchiveIT implements ArchiveReader.Listener {
   }
 
   @Test
+  void outage_largeWindowBuildsUp_snapshotsHaveItUntilItIsArchived() throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    bucket.fault = Fault.UNREACHABLE;
+    for (int i = 0; i < 20; i++) {
+      member.put("k", "v".repeat(1 << 20));
+    }
+    member.apply(
+        batch -> {
+          var unused = batch.compact(23);
+        });
+    member.run(1);
+    assertThat(member.store.undoWindow().startInSnapshots()).isEqualTo(3);
+
+    bucket.fault = Fault.NONE;
+    member.run(20);
+
+    assertThat(member.store.undoWindow().startInSnapshots()).isEqualTo(23);
+  }
+
+  @Test
   void outage_outlastsTheHistory_isReportedAsAGapAndEndsWithABase() throws IOException {
     ArchivedStore member = archiveRevisionsUpTo(3);
     bucket.fault = Fault.UNREACHABLE;

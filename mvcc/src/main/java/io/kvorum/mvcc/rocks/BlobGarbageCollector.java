@@ -70,7 +70,7 @@ final class BlobGarbageCollector {
     }
   }
 
-  private static long garbageBytes(RocksEngine db) {
+  static long garbageBytes(RocksEngine db) {
     return db.property(ColumnFamily.VALUE, "rocksdb.live-blob-file-garbage-size");
   }
 

@@ -30,11 +30,13 @@ import org.rocksdb.CompactRangeOptions.BottommostLevelCompaction;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.Holder;
 import org.rocksdb.MutableColumnFamilyOptions;
+import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.ReadTier;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
+import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
 import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
@@ -56,6 +58,9 @@ final class RocksEngine implements StorageEngine {
 
   /// Enough to double a manifest of 128 MiB.
   private static final int MAX_PADDING_ROUNDS = 256;
+
+  /// See [#shrink], which rewrites at most this many bytes for each one that it saves.
+  private static final int MIN_SAVING_DIVISOR = 8;
 
   private final RocksDB db;
   private final RocksDbConfig config;
@@ -311,6 +316,48 @@ final class RocksEngine implements StorageEngine {
     compactKeys();
     compact(ColumnFamily.HISTORY);
     BlobGarbageCollector.collectAll(this);
+  }
+
+  @Override
+  public void shrink(long revision, long reserveBytes) {
+    byte[] first = KeyLayout.historyKey(0, 0);
+    byte[] start = KeyLayout.historyKey(revision, 0);
+    if (isWorthRewriting(
+        historyBytes(first, start),
+        historyBytes(start, KeyLayout.historyKey(Long.MAX_VALUE, 0)),
+        reserveBytes)) {
+      try (Batch batch = newBatch()) {
+        batch.deleteRange(ColumnFamily.HISTORY, first, start);
+        write(batch);
+      }
+      compact(ColumnFamily.HISTORY);
+    }
+    for (ColumnFamily family : List.of(ColumnFamily.RETIRED, ColumnFamily.VALUE)) {
+      if (property(family, "rocksdb.live-sst-files-size") <= usableDiskBytes() - reserveBytes) {
+        compact(family);
+      }
+    }
+    long garbageBytes = BlobGarbageCollector.garbageBytes(this);
+    long blobBytes = property(ColumnFamily.VALUE, "rocksdb.live-blob-file-size");
+    if (isWorthRewriting(garbageBytes, blobBytes - garbageBytes, reserveBytes)) {
+      BlobGarbageCollector.relocate(this, 1);
+    }
+  }
+
+  private boolean isWorthRewriting(long obsoleteBytes, long keptBytes, long reserveBytes) {
+    return obsoleteBytes > keptBytes / MIN_SAVING_DIVISOR
+        && keptBytes <= usableDiskBytes() - reserveBytes;
+  }
+
+  /// Estimates how much of the history's files holds `[from, end)`.
+  private long historyBytes(byte[] from, byte[] end) {
+    try (Slice lower = new Slice(from);
+        Slice upper = new Slice(end)) {
+      return db.getApproximateSizes(
+              handle(ColumnFamily.HISTORY),
+              List.of(new Range(lower, upper)),
+              SizeApproximationFlag.INCLUDE_FILES)[0];
+    }
   }
 
   /// Unlike [#compact], this also rewrites the bottommost files that appear while it runs. They can

@@ -102,6 +102,25 @@ public record StateRecord(
     return out.finish();
   }
 
+  StateRecord withRetention(Retention newRetention) {
+    return new StateRecord(
+        appliedIndex,
+        appliedTerm,
+        currentRevision,
+        compactedRevision,
+        liveBytes,
+        liveKeyCount,
+        leaseCount,
+        cumulativeHistoryBytes,
+        compactedHistoryBytes,
+        liveHashSum,
+        lastValueId,
+        lastDeleteRevision,
+        revisionTimeMillis,
+        timeDecreaseRevision,
+        newRetention);
+  }
+
   /// Returns the logical size of one live version of a key (spec/mvcc.md §8).
   public static long versionBytes(byte[] key, StoredRecord record) {
     return VERSION_OVERHEAD_BYTES + (long) key.length + record.valueSize();

@@ -132,6 +132,11 @@ public interface StorageEngine extends StateView, AutoCloseable {
   /// Rewrites the entire database, dropping the deleted rows that no snapshot references.
   void compactAll();
 
+  /// Rewrites the files in which the history below `revision`, retired tombstones, or deleted large
+  /// values take a good part of the space. It skips those whose copy would not leave `reserveBytes`
+  /// free, and does not count on any file being freed. For a database without readers.
+  void shrink(long revision, long reserveBytes);
+
   /// Like [#compactAll], but also replaces the files that seem to hold nothing obsolete, and the
   /// engine's own records of the keys in earlier files.
   void replaceAllFiles();

@@ -314,6 +314,11 @@ public final class MemoryEngine implements StorageEngine {
   }
 
   @Override
+  public void shrink(long revision, long reserveBytes) {
+    compactAll();
+  }
+
+  @Override
   public void compactKeys() {
     compactAll();
   }

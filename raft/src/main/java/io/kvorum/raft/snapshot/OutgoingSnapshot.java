@@ -4,6 +4,7 @@ import io.kvorum.common.Invariant;
 import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.snapshot.SnapshotStore.Extent;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,28 +23,34 @@ final class OutgoingSnapshot {
   private final SnapshotId id;
   private final Path directory;
   private final SnapshotMetadata metadata;
+  private final Extent extent;
   private final List<SnapshotFile> files;
   private final Map<MemberId, Long> reservedUntilNanos = new TreeMap<>();
   private final Set<MemberId> receivers = new TreeSet<>();
 
   private OutgoingSnapshot(
-      SnapshotId id, Path directory, SnapshotMetadata metadata, List<SnapshotFile> files) {
+      SnapshotId id,
+      Path directory,
+      SnapshotMetadata metadata,
+      Extent extent,
+      List<SnapshotFile> files) {
     this.id = id;
     this.directory = directory;
     this.metadata = metadata;
+    this.extent = extent;
     this.files = List.copyOf(files);
   }
 
   /// Lists the files of the checkpoint in `directory`.
-  static OutgoingSnapshot of(SnapshotId id, Path directory, SnapshotMetadata metadata)
-      throws IOException {
+  static OutgoingSnapshot of(
+      SnapshotId id, Path directory, SnapshotMetadata metadata, Extent extent) throws IOException {
     List<SnapshotFile> files = new ArrayList<>();
     try (Stream<Path> paths = Files.list(directory)) {
       for (Path path : paths.sorted().toList()) {
         files.add(new SnapshotFile(String.valueOf(path.getFileName()), Files.size(path)));
       }
     }
-    return new OutgoingSnapshot(id, directory, metadata, files);
+    return new OutgoingSnapshot(id, directory, metadata, extent, files);
   }
 
   SnapshotId id() {
@@ -56,6 +63,10 @@ final class OutgoingSnapshot {
 
   SnapshotMetadata metadata() {
     return metadata;
+  }
+
+  Extent extent() {
+    return extent;
   }
 
   long index() {

@@ -4,11 +4,14 @@ import io.kvorum.common.FileOperations;
 import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.snapshot.SnapshotStore.Extent;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,6 +29,7 @@ public final class OutgoingSnapshotRegistry {
   private final SnapshotLimits limits;
   private final LongSupplier nanoClock;
   private final List<OutgoingSnapshot> snapshots = new ArrayList<>();
+  private final Set<MemberId> shortOfSpace = new TreeSet<>();
   private long lastNumber;
   private Optional<Long> lastFailureNanos = Optional.empty();
   private volatile long pinnedIndex = NOT_PINNED; // read from any thread
@@ -50,17 +54,31 @@ public final class OutgoingSnapshotRegistry {
   /// reserves it until it is offered. Empty if no checkpoint can be created.
   Optional<OutgoingSnapshot> reserve(SnapshotRequest request) {
     sweep();
+    Extent extent = extentFor(request.peer());
     Optional<OutgoingSnapshot> selected =
         snapshots.stream()
-            .filter(snapshot -> snapshot.satisfies(request))
+            .filter(snapshot -> snapshot.extent() == extent && snapshot.satisfies(request))
             .reduce((first, newer) -> newer)
-            .or(() -> createCheckpoint().filter(snapshot -> snapshot.satisfies(request)));
+            .or(() -> createCheckpoint(extent).filter(snapshot -> snapshot.satisfies(request)));
     selected.ifPresent(
         snapshot ->
             snapshot.reserveFor(
                 request.peer(), nanoClock.getAsLong() + limits.reservationTimeout().toNanos()));
     updatePinnedIndex();
     return selected;
+  }
+
+  /// Has `peer` get only the smallest snapshots, until [#onDelivered] (raft-S14).
+  void onNoSpace(MemberId peer) {
+    shortOfSpace.add(peer);
+  }
+
+  void onDelivered(MemberId peer) {
+    shortOfSpace.remove(peer);
+  }
+
+  private Extent extentFor(MemberId peer) {
+    return shortOfSpace.contains(peer) ? Extent.SMALLEST : Extent.USUAL;
   }
 
   MemberId self() {
@@ -72,11 +90,11 @@ public final class OutgoingSnapshotRegistry {
   Optional<OutgoingSnapshot> findReserved(MemberId peer, SnapshotMetadata metadata) {
     return snapshots.stream()
         .filter(snapshot -> snapshot.metadata().equals(metadata) && snapshot.isReservedFor(peer))
-        .filter(snapshot -> !snapshot.isBeingSentTo(peer))
+        .filter(snapshot -> snapshot.extent() == extentFor(peer) && !snapshot.isBeingSentTo(peer))
         .findFirst();
   }
 
-  private Optional<OutgoingSnapshot> createCheckpoint() {
+  private Optional<OutgoingSnapshot> createCheckpoint(Extent extent) {
     long nowNanos = nanoClock.getAsLong();
     if (lastFailureNanos.isPresent()
         && nowNanos - lastFailureNanos.get() < limits.retryBackoff().toNanos()) {
@@ -87,9 +105,9 @@ public final class OutgoingSnapshotRegistry {
         Math.min(pinnedIndex, store.appliedIndex()); // a lower bound for the new checkpoint
     Path directory = snapshotDirectory.outgoing(lastNumber);
     try {
-      SnapshotMetadata metadata = store.checkpoint(directory);
+      SnapshotMetadata metadata = store.checkpoint(directory, extent);
       SnapshotId id = new SnapshotId(self, bootEpoch, lastNumber);
-      OutgoingSnapshot snapshot = OutgoingSnapshot.of(id, directory, metadata);
+      OutgoingSnapshot snapshot = OutgoingSnapshot.of(id, directory, metadata, extent);
       snapshots.add(snapshot);
       lastFailureNanos = Optional.empty();
       LOG.atInfo().addKeyValue("entry", metadata.id()).log("took snapshot");

@@ -22,6 +22,7 @@ final class OutgoingStream {
   private final ByteBuffer buffer; // holds one chunk
   private final SnapshotRateLimiter rateLimiter;
   private boolean mayBeCorrupt;
+  private boolean receiverLacksSpace;
 
   OutgoingStream(
       OutgoingSnapshot snapshot,
@@ -43,7 +44,10 @@ final class OutgoingStream {
     Set<Integer> completedFiles =
         switch (connection.receive()) {
           case Resume(var files) -> new HashSet<>(files); // never iterated
-          case Result result -> throw rejectedException(result);
+          case Result result -> {
+            receiverLacksSpace = result.reason().startsWith(Result.NO_SPACE);
+            throw rejectedException(result);
+          }
           default -> throw unexpectedMessage();
         };
     for (int file = 0; file < snapshot.files().size(); file++) {
@@ -66,6 +70,11 @@ final class OutgoingStream {
   /// read, or the receiver rejected them after receiving all of them.
   boolean mayBeCorrupt() {
     return mayBeCorrupt;
+  }
+
+  /// Whether [#run] has failed because the receiver has no room for the files.
+  boolean receiverLacksSpace() {
+    return receiverLacksSpace;
   }
 
   private void send(int fileIndex) throws IOException {

@@ -93,8 +93,11 @@ public sealed interface SnapshotMessage {
 
   /// The receiver's final response.
   ///
-  /// @param reason why the snapshot was rejected, for logging
+  /// @param reason why the snapshot was rejected, for logging, except for [#NO_SPACE]
   record Result(Outcome outcome, String reason) implements SnapshotMessage {
+    /// How the reason starts if the files do not fit. Part of the protocol (raft-S14).
+    static final String NO_SPACE = "not enough disk space for a snapshot";
+
     /// The outcome of the transfer.
     public enum Outcome {
       /// The files are complete and durable, and the receiver's core has been notified.

@@ -193,7 +193,7 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
   private void receiveFiles(MemberId peer, Begin begin, SnapshotConnection connection)
       throws IOException {
     EntryId lastEntry = begin.metadata().id();
-    IncomingFiles files = resumeOrCreateFiles(begin);
+    IncomingFiles files = resumeOrCreateFiles(begin, connection);
     LOG.atInfo()
         .addKeyValue("peer", peer)
         .addKeyValue("entry", lastEntry)
@@ -225,14 +225,18 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
     LOG.atInfo().addKeyValue("peer", peer).addKeyValue("entry", lastEntry).log("received snapshot");
   }
 
-  private IncomingFiles resumeOrCreateFiles(Begin begin) throws IOException {
+  private IncomingFiles resumeOrCreateFiles(Begin begin, SnapshotConnection connection)
+      throws IOException {
     IncomingFiles files = incoming.filter(existing -> existing.matches(begin)).orElse(null);
     if (files == null) {
       incoming = Optional.empty();
       files = new IncomingFiles(directory.newIncoming(), begin, syncExecutor);
-      if (files.missingBytes() > directory.usableBytes()) {
-        throw new IOException(
-            "not enough disk space for a snapshot of " + files.missingBytes() + " bytes");
+      long shortfallBytes = files.missingBytes() - directory.usableBytes();
+      if (shortfallBytes > 0) {
+        store.makeRoom(shortfallBytes);
+        String reason = Result.NO_SPACE + " of " + files.missingBytes() + " bytes";
+        connection.send(new Result(Outcome.REJECTED, reason));
+        throw new IOException(reason);
       }
       incoming = Optional.of(files);
     }

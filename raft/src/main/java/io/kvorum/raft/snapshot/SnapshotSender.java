@@ -244,6 +244,9 @@ public final class SnapshotSender implements AutoCloseable {
         }
         stream.run(kind, offer);
       } catch (IOException e) {
+        if (stream.receiverLacksSpace()) {
+          submit(() -> snapshots.onNoSpace(offer.to()), () -> {});
+        }
         if (stream.mayBeCorrupt() && !isClosed) {
           snapshots.verify(snapshot); // otherwise a corrupt file would be resent forever
         }
@@ -270,7 +273,10 @@ public final class SnapshotSender implements AutoCloseable {
     long nowNanos = nanoClock.getAsLong();
     snapshot.finishTransfer(peer);
     switch (delivery) {
-      case DELIVERED -> lastFailureNanos.remove(peer);
+      case DELIVERED -> {
+        lastFailureNanos.remove(peer);
+        snapshots.onDelivered(peer);
+      }
       case FAILED -> {
         lastFailureNanos.put(peer, nowNanos);
         snapshot.reserveFor(peer, nowNanos + limits.resumeTimeout().toNanos());

@@ -12,6 +12,9 @@ public interface SnapshotTarget {
   /// @throws IOException if verification fails
   void verify(Path directory, SnapshotMetadata metadata) throws IOException;
 
+  /// Starts to delete optional data, because a snapshot lacks this much space. The sender retries.
+  default void makeRoom(long bytes) {}
+
   /// Stops the member after a failure to write or sync an incoming snapshot file.
   void onDiskFailure(IOException cause);
 

@@ -111,7 +111,7 @@ public final class SnapshotFixture implements AutoCloseable {
     }
 
     @Override
-    public SnapshotMetadata checkpoint(Path directory) throws IOException {
+    public SnapshotMetadata checkpoint(Path directory, Extent extent) throws IOException {
       checkpoints.incrementAndGet();
       Files.createDirectory(directory);
       if (isFailing) {

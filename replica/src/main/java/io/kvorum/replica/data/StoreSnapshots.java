@@ -44,9 +44,14 @@ public final class StoreSnapshots implements SnapshotStore {
   }
 
   @Override
-  public SnapshotMetadata checkpoint(Path path) throws IOException {
+  public SnapshotMetadata checkpoint(Path path, Extent extent) throws IOException {
+    long windowStart =
+        switch (extent) {
+          case USUAL -> store.undoWindow().startInSnapshots();
+          case SMALLEST -> Long.MAX_VALUE;
+        };
     try {
-      store.checkpoint(path);
+      store.checkpoint(path, windowStart, directory.tempDirectory());
       return toSnapshotMetadata(CheckpointMetadata.inspect(path, directory.tempDirectory()));
     } catch (StoreOpenException | StorageException e) {
       store.onCheckpointFailure(e);
@@ -90,6 +95,16 @@ public final class StoreSnapshots implements SnapshotStore {
     return new SnapshotMetadata(
         new EntryId(metadata.appliedTerm(), metadata.appliedIndex()),
         ClusterState.load(metadata::find).configurationAt(metadata.appliedIndex()));
+  }
+
+  /// Gives up the undo window, which the snapshot would replace anyway, unless that cannot be
+  /// enough. Its files take up to twice its size.
+  @Override
+  public void makeRoom(long bytes) {
+    if (bytes <= 2 * store.undoWindow().bytes()) {
+      log.atWarn().log("giving up the undo window to make room for a snapshot");
+      store.undoWindow().trim(store.compactedRevision(), store.compactedRevision());
+    }
   }
 
   @Override

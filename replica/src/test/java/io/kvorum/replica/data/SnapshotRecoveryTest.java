@@ -21,6 +21,7 @@ import io.kvorum.raft.Persist;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.TermAndVote;
 import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.snapshot.SnapshotStore.Extent;
 import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.integrity.CorruptAlarm;
 import io.kvorum.replica.membership.ListenUrl;
@@ -276,7 +277,7 @@ class SnapshotRecoveryTest {
           StoreSnapshots state = files.snapshots();
           Path dir = snapshots.resolve("outgoing-1");
 
-          SnapshotMetadata marker = state.checkpoint(dir);
+          SnapshotMetadata marker = state.checkpoint(dir, Extent.USUAL);
 
           assertThat(marker)
               .isEqualTo(

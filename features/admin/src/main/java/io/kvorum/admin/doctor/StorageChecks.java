@@ -6,6 +6,7 @@ import static io.kvorum.server.health.Phrases.list;
 import static io.kvorum.server.health.Phrases.size;
 
 import io.kvorum.admin.inspect.HistoryBreakdown;
+import io.kvorum.mvcc.UndoWindow;
 import io.kvorum.proto.etcd.AlarmMember;
 import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.proto.health.Finding.Severity;
@@ -156,11 +157,12 @@ final class StorageChecks {
         .max(
             Comparator.comparingLong(
                 report -> report.getHistory().getUndoWindow().getOldestRevision()))
-        .ifPresent(shortest -> describeUndo(shortest, isRoot, findings));
+        .ifPresent(shortest -> describeUndo(shortest, cluster, isRoot, findings));
     return findings;
   }
 
-  private static void describeUndo(HealthReport report, boolean isRoot, Findings findings) {
+  private static void describeUndo(
+      HealthReport report, ClusterReport cluster, boolean isRoot, Findings findings) {
     HealthReport.UndoWindow window = report.getHistory().getUndoWindow();
     String reach =
         "Undo reaches back to revision %d%s.%s"
@@ -189,8 +191,31 @@ final class StorageChecks {
               Severity.INFO,
               reach + " The undo window of " + name(report) + " was cut short to free disk space.",
               "Give the member a larger disk, or lower --undo-window-bytes.");
-      case TIME, UNRECOGNIZED -> findings.addOkIfEmpty(reach);
+      case TIME, UNRECOGNIZED ->
+          findMuchLonger(report, cluster)
+              .ifPresentOrElse(
+                  longer ->
+                      findings.add(
+                          Severity.INFO,
+                          "%s The undo window of %s is much shorter than that of %s, which reaches revision %d. That is normal after a snapshot."
+                              .formatted(
+                                  reach,
+                                  name(report),
+                                  name(longer),
+                                  longer.getHistory().getUndoWindow().getOldestRevision()),
+                          "To undo an older change, send the command to " + name(longer) + "."),
+                  () -> findings.addOkIfEmpty(reach));
     }
+  }
+
+  /// Windows always differ a little, because each member trims its own.
+  private static Optional<HealthReport> findMuchLonger(
+      HealthReport shortest, ClusterReport cluster) {
+    long start = shortest.getHistory().getUndoWindow().getOldestRevision();
+    return cluster.reports().stream()
+        .filter(it -> it.getHistory().getUndoWindow().getOldestRevision() < start)
+        .filter(it -> !UndoWindow.isSmall(undoBytes(it) - undoBytes(shortest), undoBytes(it)))
+        .max(Comparator.comparingLong(StorageChecks::undoBytes));
   }
 
   /// Estimates what a joining member downloads. Each member has its own undo window and can become
@@ -203,13 +228,28 @@ final class StorageChecks {
         .ifPresent(
             largest ->
                 findings.addOkIfEmpty(
-                    "A joining member downloads a snapshot of about %s before compression, including %s for the undo window."
-                        .formatted(size(snapshotBytes(largest)), size(undoBytes(largest)))));
+                    "A joining member downloads a snapshot of about %s before compression, including %s for the undo window.%s"
+                        .formatted(
+                            size(snapshotBytes(largest)),
+                            size(sentUndoBytes(largest)),
+                            describeUnsentUndo(largest))));
     return findings;
   }
 
   private static long snapshotBytes(HealthReport report) {
-    return report.getHealth().getSizeBytes() + undoBytes(report);
+    return report.getHealth().getSizeBytes() + sentUndoBytes(report);
+  }
+
+  private static long sentUndoBytes(HealthReport report) {
+    long bytes = undoBytes(report);
+    return UndoWindow.isSmall(bytes, report.getHealth().getSizeBytes()) ? bytes : 0;
+  }
+
+  private static String describeUnsentUndo(HealthReport report) {
+    long bytes = undoBytes(report) - sentUndoBytes(report);
+    return bytes > 0 && report.getBackups().getIntervalMillis() > 0
+        ? " The archive can add up to %s of history.".formatted(size(bytes))
+        : "";
   }
 
   private static long undoBytes(HealthReport report) {

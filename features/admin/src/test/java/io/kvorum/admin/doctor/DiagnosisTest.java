@@ -245,13 +245,23 @@ class DiagnosisTest {
   @Test
   void undoWindowsDiffer_diagnosed_showsTheLargestSnapshot() {
     change(2, "history { undo_window { size_bytes: 5242880 } }");
-    change(3, "history { undo_window { size_bytes: 35651584 } }");
+    change(3, "history { undo_window { size_bytes: 35651584 } }"); // too large to be sent
 
     assertThat(problems()).isEmpty();
     assertThat(diagnose().getFindingsList())
         .extracting(Finding::getMessage)
         .contains(
-            "A joining member downloads a snapshot of about 35.0 MiB before compression, including 34.0 MiB for the undo window.");
+            "A joining member downloads a snapshot of about 6.0 MiB before compression, including 5.0 MiB for the undo window.");
+  }
+
+  @Test
+  void oneMemberStartedANewUndoWindow_diagnosed_namesOneThatReachesFurther() {
+    change(2, "history { undo_window { size_bytes: 35651584 } }");
+    change(3, "history { undo_window { oldest_revision: 40 age_millis: 600000 } }");
+
+    assertThat(diagnose().getFindings(0).getMessage())
+        .isEqualTo(
+            "Undo reaches back to revision 40, 10 minutes ago. The undo window of n3 is much shorter than that of n2, which reaches revision 17. That is normal after a snapshot.");
   }
 
   private void refuse(int id, String reason, long count, Duration age) {
