@@ -104,7 +104,7 @@ final class RollbackOptions {
         response -> latest.addAll(response.getChangesList()));
     if (latest.isEmpty()) {
       throw new CommandException(
-          "the history has no change to "
+          "the history that you can read has no change to "
               + selector.describeKeys()
               + selector.author().map(" by "::concat).orElse("")
               + otherMeaning().map("; "::concat).orElse(""));

@@ -2,16 +2,16 @@ package io.kvorum.cli.command;
 
 import java.io.File;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.Future;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /// Runs the user's command for `lock`, `watch`, and `promote`.
 public final class ChildProcess {
   private static final String SAVED_PREFIX = "_KVORUM_CALLER_";
+  private static final long POLL_NANOS = 5_000_000;
 
   private ChildProcess() {}
 
@@ -35,21 +35,26 @@ public final class ChildProcess {
     }
   }
 
-  /// Sends SIGTERM to a process and its descendants, and SIGKILL to those that outlast `grace`.
-  /// They are listed first, because a child whose parent has exited can no longer be found.
-  public static void stop(Process process, Duration grace) {
+  /// Sends SIGTERM to a process and its descendants, and waits for them. Those that still run once
+  /// `deadline` has completed get SIGKILL. They are listed first, because a child whose parent has
+  /// exited can no longer be found.
+  public static void stop(Process process, Future<?> deadline) {
     List<ProcessHandle> tree = withDescendants(process.toHandle()).toList();
     tree.forEach(ProcessHandle::destroy);
-    CompletableFuture.allOf(
-            tree.stream().map(ProcessHandle::onExit).toArray(CompletableFuture<?>[]::new))
-        .completeOnTimeout(null, grace.toNanos(), TimeUnit.NANOSECONDS)
-        .join();
+    while (!deadline.isDone() && tree.stream().anyMatch(ChildProcess::isRunning)) {
+      LockSupport.parkNanos(POLL_NANOS);
+    }
     tree.stream()
         .filter(ProcessHandle::isAlive)
         .flatMap(ChildProcess::withDescendants)
         .toList()
         .forEach(ProcessHandle::destroyForcibly);
     var _ = process.onExit().join();
+  }
+
+  /// An orphan that nobody reaps, as in many containers, stays alive, but has no command line.
+  private static boolean isRunning(ProcessHandle process) {
+    return process.isAlive() && process.info().commandLine().isPresent();
   }
 
   private static Stream<ProcessHandle> withDescendants(ProcessHandle process) {

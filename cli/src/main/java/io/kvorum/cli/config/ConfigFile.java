@@ -49,6 +49,7 @@ final class ConfigFile {
   private final YamlReader reader;
   private final List<Notice> notices;
   private final SettingValues values = new SettingValues(ProgramSettings.TABLE);
+  private final List<String> obsoleteCaFiles = new ArrayList<>();
   private int valueCount;
 
   private ConfigFile(YamlReader reader, List<Notice> notices) {
@@ -94,6 +95,9 @@ final class ConfigFile {
     if (!others.isEmpty()) {
       notices.add(Notice.warn("ignoring all but the first document in the configuration file"));
     }
+    for (String path : obsoleteCaFiles) {
+      ObsoleteCaFile.check(path, path.startsWith("peer"), values);
+    }
     // Unlike on the command line, these have defaults whatever else is set.
     if (!values.isSet(ADVERTISE_CLIENT_URLS)) {
       values.set(ADVERTISE_CLIENT_URLS.name(), ADVERTISE_CLIENT_URLS.defaultValue());
@@ -129,6 +133,9 @@ final class ConfigFile {
     String path = prefix + key;
     Optional<Setting<?>> setting = FileKeys.settingAt(path);
     Optional<String> reasonToIgnore = FileKeys.reasonToIgnore(path);
+    if ((key.equals("ca-file") || key.equals("peer-ca-file")) && !isBlank(value)) {
+      obsoleteCaFiles.add(path);
+    }
     if (FileKeys.isSection(path)) {
       if (!(value instanceof Mapping mapping)) {
         throw invalid(path, "must be a mapping");

@@ -91,6 +91,15 @@ public final class Environment {
     return values;
   }
 
+  /// Fails if a variable is misspelled, unless its flag is `harmless` to lose.
+  static void checkSpelling(Map<String, String> variables, Predicate<Setting<?>> harmless)
+      throws InvalidFlagException {
+    Map<String, String> unknown = new TreeMap<>(variables);
+    unknown.keySet().removeAll(flagsByVariable().keySet());
+    unknown.keySet().removeAll(LAUNCHER_VARIABLES);
+    refuseMisspelled(unknown, harmless);
+  }
+
   /// Fails if one of the `unknown` variables looks like that of a flag, or has the other prefix. It
   /// is taken for a script's own variable if the flag is set anyway, or could not have that value.
   private static void refuseMisspelled(Map<String, String> unknown, Predicate<Setting<?>> isSet)

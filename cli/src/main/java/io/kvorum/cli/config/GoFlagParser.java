@@ -58,7 +58,7 @@ final class GoFlagParser {
         value = raw.value().get();
       } else if (flag.get().syntax() == Setting.Syntax.BOOL) {
         value = "true";
-      } else if (position < arguments.size()) {
+      } else if (position < arguments.size() && !isFlag(arguments.get(position))) {
         value = arguments.get(position);
         position++;
       } else {
@@ -75,6 +75,12 @@ final class GoFlagParser {
       }
     }
     return new Result.Parsed(values);
+  }
+
+  /// Go takes such an argument for a value. An unset shell variable would then drop the next flag.
+  private static boolean isFlag(String argument) {
+    return argument.startsWith("--")
+        && ProgramSettings.TABLE.find(split(argument).name()).isPresent();
   }
 
   private static Result handleUndefinedFlag(String name) {

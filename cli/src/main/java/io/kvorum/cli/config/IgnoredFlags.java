@@ -3,9 +3,11 @@ package io.kvorum.cli.config;
 import io.kvorum.server.member.config.Setting;
 import io.kvorum.server.member.config.SettingValues;
 import io.kvorum.server.member.config.Settings;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /// Checks the flags and variables that a configuration file overrides. As in etcd, they are all
 /// ignored, and some images always export a few. One that protects data must not be lost that way.
@@ -15,6 +17,7 @@ final class IgnoredFlags {
   /// Fails unless `file` repeats each flag and variable that protects data.
   static void check(Map<String, String> flags, Map<String, String> environment, SettingValues file)
       throws InvalidFlagException {
+    Environment.checkSpelling(environment, flag -> !protectsData(flag) || file.isSet(flag));
     List<String> lost = new ArrayList<>();
     for (Setting<?> setting : ProgramSettings.TABLE.all()) {
       if (!protectsData(setting)) {
@@ -55,6 +58,12 @@ final class IgnoredFlags {
     SettingValues outside = new SettingValues(ProgramSettings.TABLE);
     Object defaultValue = outside.get(setting);
     Object value = outside.set(setting.name(), text).get(setting);
-    return !value.equals(defaultValue) && !value.equals(file.get(setting));
+    return !value.equals(defaultValue) && !normalize(value).equals(normalize(file.get(setting)));
+  }
+
+  private static Object normalize(Object value) {
+    return value instanceof Optional<?> optional && optional.orElse(null) instanceof Path path
+        ? path.toAbsolutePath().normalize()
+        : value;
   }
 }

@@ -178,6 +178,7 @@ public final class ServerFlags {
         }
       }
       Environment.read(environment, values, notices).forEach(settings::set);
+      checkObsoleteCaFiles(values, environment, settings);
       return settings;
     }
     notices.add(
@@ -189,6 +190,20 @@ public final class ServerFlags {
         ConfigFile.read(SettingValues.toPath("config-file", file).orElseThrow(), notices);
     IgnoredFlags.check(values, environment, settings);
     return settings;
+  }
+
+  private static void checkObsoleteCaFiles(
+      Map<String, String> flags, Map<String, String> environment, SettingValues settings)
+      throws InvalidFlagException {
+    for (String name : List.of("ca-file", "peer-ca-file")) {
+      String variable = Environment.variableOf(find(name).orElseThrow());
+      if (!flags.getOrDefault(name, "").isEmpty()) {
+        ObsoleteCaFile.check("--" + name, name.startsWith("peer"), settings);
+      }
+      if (!environment.getOrDefault(variable, "").isEmpty()) {
+        ObsoleteCaFile.check(variable, name.startsWith("peer"), settings);
+      }
+    }
   }
 
   /// As in etcd, the program does not derive the advertised URLs from the listen URLs, except that

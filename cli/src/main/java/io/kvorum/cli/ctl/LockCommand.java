@@ -9,6 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -56,9 +58,14 @@ final class LockCommand implements Runnable {
                 "ETCD_LOCK_KEY", lock.handle().key().toStringUtf8(),
                 "ETCD_LOCK_REV", Long.toString(lock.key().getHeader().getRevision())));
     CompletableFuture<?> lost = lock.handle().lost();
-    var _ = CompletableFuture.anyOf(child.onExit(), lost).join();
+    var _ = CompletableFuture.anyOf(child.onExit(), lost, lock.interrupted()).join();
+    if (child.isAlive()) {
+      // After a signal, the command can take its time for as long as the lock is held.
+      Executor afterGrace =
+          CompletableFuture.delayedExecutor(ttl.toMillis() / GRACE_DIVISOR, TimeUnit.MILLISECONDS);
+      ChildProcess.stop(child, lost.thenRunAsync(() -> {}, afterGrace));
+    }
     if (lost.isDone()) {
-      ChildProcess.stop(child, ttl.dividedBy(GRACE_DIVISOR));
       throw new CommandException("lost the lock while " + command.getFirst() + " was running");
     }
     int exitCode = child.exitValue();

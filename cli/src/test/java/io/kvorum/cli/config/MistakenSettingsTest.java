@@ -215,6 +215,43 @@ class MistakenSettingsTest {
   }
 
   @Test
+  void misspelledVariableThatProtectsData_besideAFile_stopsTheStart() throws Exception {
+    assertRefused(parseFile("name: a", Map.of("ETCD_DATADIR", "d")), "", "ETCD_DATADIR");
+    assertRefused(parseFile("name: a", Map.of("ETCD_ARCHIVE", "d")), "", "ETCD_ARCHIVE");
+    assertThat(parseFile("data-dir: d", Map.of("ETCD_DATADIR", "d", "ETCD_LOGLEVEL", "info")))
+        .isInstanceOf(CommandLine.Run.class);
+  }
+
+  @Test
+  void sameDirectory_writtenDifferentlyBesideAFile_isAccepted() throws Exception {
+    assertThat(parseFile("data-dir: d", Map.of(), "--data-dir=./d/"))
+        .isInstanceOf(CommandLine.Run.class);
+  }
+
+  @Test
+  void obsoleteCaFile_isTheOnlyCa_stopsTheStart() throws Exception {
+    String section = "client-transport-security: {cert-file: c, key-file: k, ca-file: ca";
+
+    assertRefused(parseFile(section + "}", Map.of()), section, "ca-file is obsolete");
+    assertRefused(parse(Map.of(), "--cert-file=c", "--ca-file=ca"), "", "--ca-file is obsolete");
+    assertRefused(
+        parse(Map.of("ETCD_PEER_CA_FILE", "ca"), "--peer-cert-file=c"),
+        "",
+        "set peer-trusted-ca-file");
+    assertThat(parseFile(section + ", trusted-ca-file: ca}", Map.of()))
+        .isInstanceOf(CommandLine.Run.class);
+  }
+
+  @Test
+  void flagWithoutItsValue_followedByAnother_doesNotSwallowIt() {
+    assertThat(parse(Map.of(), "--data-dir", "--client-cert-auth"))
+        .isInstanceOfSatisfying(
+            CommandLine.Print.class,
+            print ->
+                assertThat(print.standardError()).startsWith("flag needs an argument: -data-dir"));
+  }
+
+  @Test
   void sectionAppearsTwice_parsed_stopsTheStart() throws Exception {
     String yaml =
         yaml(CLIENT + "client-cert-auth", "client-cert-auth")

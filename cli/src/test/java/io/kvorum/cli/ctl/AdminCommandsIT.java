@@ -130,6 +130,23 @@ class AdminCommandsIT {
   }
 
   @Test
+  void lockWithACommand_signaled_passesItOnAndWaits(@TempDir Path files) throws Exception {
+    Path ready = files.resolve("ready");
+    Path script =
+        Files.writeString(
+            files.resolve("script"),
+            "trap 'exit 42' TERM; (: >%s; exec sleep 30) & wait".formatted(ready));
+    try (CtlFixture own = new CtlFixture().connectedTo(server.endpoint().toString())) {
+      var result = CompletableFuture.supplyAsync(() -> own.run("lock /signaled -- sh " + script));
+      await().atMost(Duration.ofMinutes(1)).until(() -> Files.exists(ready));
+
+      own.signal.complete(null);
+
+      assertThat(result.join().exitCode()).isEqualTo(42);
+    }
+  }
+
+  @Test
   void leases_listedByPrefix_showTheirKeys() {
     putWithNewLease(0x1a, "/leased/a", "/leased/b", "/leased/c");
     putWithNewLease(0x1b, "/leased/d", "/elsewhere");

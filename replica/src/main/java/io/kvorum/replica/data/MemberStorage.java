@@ -59,6 +59,8 @@ public record MemberStorage(
       LogOptions log,
       Optional<ForcedRecovery> forceNewCluster) {}
 
+  /// How to force a new cluster.
+  ///
   /// @param peerUrls this member's peer URLs, needed if it had been removed from the cluster
   /// @param revisionBump the amount to add to the revision, or 0 to keep it and the history
   public record ForcedRecovery(List<String> peerUrls, long revisionBump) {}
