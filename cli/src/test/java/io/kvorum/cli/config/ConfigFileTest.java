@@ -21,6 +21,7 @@ import io.kvorum.server.member.config.Setting;
 import io.kvorum.server.member.config.SettingValues;
 import io.kvorum.server.member.config.Settings;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -400,7 +401,7 @@ class ConfigFileTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void byteOrderMarkAndWindowsLineEndings_parsed_changeNothing(String charset) throws Exception {
+  void byteOrderMarkAndWindowsLineEndings_parsed_changeNothing(Charset charset) throws Exception {
     CommandLine parsed = parse("\uFEFFname: zürich\r\ndata-dir: d\r\n".getBytes(charset));
 
     assertThat(config(parsed)).isEqualTo(config(parse("name: zürich\ndata-dir: d")));
@@ -442,7 +443,7 @@ class ConfigFileTest {
 
     assertThat(parse(key + "48")).isInstanceOf(CommandLine.Fail.class);
     assertThat(errorMessage(parse(key + "48"))).contains(setting.name(), "with a unit");
-    assertThat(settings(parse(key + "48h")).get(setting)).isEqualTo(Duration.ofHours(48));
+    assertThat(settings(parse(key + "48h")).get(setting)).isEqualTo(Duration.ofDays(2));
     assertThat(settings(parse(key + "0")).isSet(setting)).isTrue();
   }
 

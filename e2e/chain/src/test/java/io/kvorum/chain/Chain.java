@@ -143,7 +143,7 @@ final class Chain implements AutoCloseable {
   private void compareBackup() throws Exception {
     Path backup = saveOnlineBackup();
     for (Program program : List.of(kvorum, etcd)) {
-      note("  checking a backup with %s", program == etcd ? "etcd" : "Kvorum");
+      note("  checking a backup with %s", program.equals(etcd) ? "etcd" : "Kvorum");
       Member member = newMember();
       program.snapshot(restoreCommand(backup, member, "--bump-revision=0"));
       Node restored = start(program, member);
@@ -203,7 +203,8 @@ final class Chain implements AutoCloseable {
 
   Node start(Program program, Member member) throws IOException {
     Program.Server server = program.start(member);
-    Node started = new Node(member, program == etcd, server, new StoreClient(member.endpoint()));
+    Node started =
+        new Node(member, program.equals(etcd), server, new StoreClient(member.endpoint()));
     startedNodes.add(started);
     started.client().onAuthChanged(model.isAuthEnabled);
     return started;

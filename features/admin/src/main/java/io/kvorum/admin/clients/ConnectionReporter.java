@@ -68,8 +68,8 @@ final class ConnectionReporter {
   ///
   /// @param offset how many of the busiest to skip
   CompletableFuture<MemberClients> report(long offset, int limit) {
-    return CompletableFuture.supplyAsync(() -> describeBusiest(offset, limit), executor)
-        .thenCompose(report -> report);
+    return CompletableFuture.completedFuture(offset)
+        .thenComposeAsync(skipped -> describeBusiest(skipped, limit), executor);
   }
 
   private CompletableFuture<MemberClients> describeBusiest(long offset, int limit) {
