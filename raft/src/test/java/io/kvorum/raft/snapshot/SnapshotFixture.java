@@ -11,6 +11,7 @@ import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -103,6 +104,9 @@ public final class SnapshotFixture implements AutoCloseable {
     final BlockingQueue<IOException> diskFailures = new LinkedBlockingQueue<>();
     volatile boolean isFailing;
 
+    /// The size of a sparse file that the smallest checkpoints lack, or 0 for none.
+    volatile long optionalBytes;
+
     /// Sets the state as of the given index.
     public void advanceTo(long index, Map<String, byte[]> state) {
       files.clear();
@@ -119,6 +123,11 @@ public final class SnapshotFixture implements AutoCloseable {
       }
       for (Map.Entry<String, byte[]> file : files.entrySet()) {
         Files.write(directory.resolve(file.getKey()), file.getValue());
+      }
+      if (optionalBytes > 0 && extent == Extent.USUAL) {
+        try (var optional = new RandomAccessFile(directory.resolve("optional").toFile(), "rw")) {
+          optional.setLength(optionalBytes);
+        }
       }
       return marker;
     }

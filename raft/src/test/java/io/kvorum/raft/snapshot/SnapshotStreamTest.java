@@ -62,6 +62,17 @@ class SnapshotStreamTest {
     fixture.close();
   }
 
+  /// raft-S14.
+  @Test
+  void optionalDataExceedsTheReceiversDisk_sentAgain_isLeftOut() throws Exception {
+    fixture.senderState.optionalBytes = Files.getFileStore(directory).getTotalSpace();
+
+    assertThat(fixture.deliver()).isEqualTo(Delivery.FAILED);
+    assertThat(fixture.deliver()).isEqualTo(Delivery.DELIVERED);
+
+    fixture.assertDelivered();
+  }
+
   @Test
   void repairSnapshot_sentToARunningMember_neverReachesACore() {
     assertThat(fixture.sender.sendForRepair(SnapshotFixture.RECEIVER, 1, (_, _) -> 7))
