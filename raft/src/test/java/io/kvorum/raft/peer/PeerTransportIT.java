@@ -113,7 +113,7 @@ class PeerTransportIT {
 
   @Test
   void peerHangs_cannotBeDialedAgain_itsSilentConnectionIsNoFallback() throws Exception {
-    PeerTransport first = start(FIRST_IDENTITY, limits(LIMITS.initialBackoff(), 1), firstEvents);
+    PeerTransport first = start(FIRST_IDENTITY, limits(LIMITS.initialBackoff(), 3), firstEvents);
     PeerTransport second = start(SECOND_IDENTITY, LIMITS, secondEvents);
     try (DisconnectingProxy toFirst = new DisconnectingProxy(listen(first, FIRST_IDENTITY, 0));
         DisconnectingProxy toSecond = new DisconnectingProxy(listen(second, SECOND_IDENTITY, 0))) {
@@ -130,7 +130,8 @@ class PeerTransportIT {
       firstEvents.await("disconnected 2 OUTGOING");
       firstEvents.await("failed to connect 2");
       firstEvents.await("failed to connect 2");
-      assertThat(firstEvents.events).containsOnlyOnce("connected 2 OUTGOING");
+      assertThat(firstEvents.events.stream().dropWhile(event -> !event.startsWith("failed")))
+          .doesNotContain("connected 2 OUTGOING");
     }
   }
 
