@@ -62,7 +62,8 @@ final class LockCommand implements Runnable {
     if (child.isAlive()) {
       // After a signal, the command can take its time for as long as the lock is held.
       Executor afterGrace =
-          CompletableFuture.delayedExecutor(ttl.toMillis() / GRACE_DIVISOR, TimeUnit.MILLISECONDS);
+          CompletableFuture.delayedExecutor(
+              ttl.toMillis() / GRACE_DIVISOR, TimeUnit.MILLISECONDS, Runnable::run);
       ChildProcess.stop(child, lost.thenRunAsync(() -> {}, afterGrace));
     }
     if (lost.isDone()) {

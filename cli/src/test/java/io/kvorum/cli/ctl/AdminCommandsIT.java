@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -115,7 +116,7 @@ class AdminCommandsIT {
     Path script =
         Files.writeString(
             files.resolve("script"),
-            "trap '' TERM; sleep 30 & echo $! >%1$s.new; mv %1$s.new %1$s; wait".formatted(pid));
+            "trap '' TERM; sleep 600 & echo $! >%1$s.new; mv %1$s.new %1$s; wait".formatted(pid));
     var result = CompletableFuture.supplyAsync(() -> ctl.run("lock /stopped -- sh " + script));
     await().atMost(Duration.ofMinutes(1)).until(() -> Files.exists(pid));
     long child = Long.parseLong(Files.readString(pid).strip());
@@ -123,7 +124,7 @@ class AdminCommandsIT {
     long lease = client.kv().get(Get.prefix("/stopped/")).join().getKvs(0).getLease();
     var _ = client.lease().revoke(lease).join();
 
-    assertThat(result.join().exitCode()).isOne();
+    assertThat(result.get(1, TimeUnit.MINUTES).exitCode()).isOne();
     assertThat(result.join().stderr()).contains("lost the lock while sh was running");
     // A zombie that nobody has reaped has no command.
     await().until(() -> ProcessHandle.of(child).flatMap(it -> it.info().command()).isEmpty());
@@ -135,14 +136,14 @@ class AdminCommandsIT {
     Path script =
         Files.writeString(
             files.resolve("script"),
-            "trap 'exit 42' TERM; (: >%s; exec sleep 30) & wait".formatted(ready));
+            "trap 'exit 42' TERM; (: >%s; exec sleep 600) & wait".formatted(ready));
     try (CtlFixture own = new CtlFixture().connectedTo(server.endpoint().toString())) {
       var result = CompletableFuture.supplyAsync(() -> own.run("lock /signaled -- sh " + script));
       await().atMost(Duration.ofMinutes(1)).until(() -> Files.exists(ready));
 
       own.signal.complete(null);
 
-      assertThat(result.join().exitCode()).isEqualTo(42);
+      assertThat(result.get(1, TimeUnit.MINUTES).exitCode()).isEqualTo(42);
     }
   }
 
