@@ -42,6 +42,9 @@ class SnapshotIT {
   /// More entries than a leader sends to an unresponsive member.
   private static final int MANY_WRITES = 1_200;
 
+  /// That many values exceed the 48 MiB that are retained for a paused but connected member.
+  private static final int VALUE_BYTES = 48_000;
+
   @TempDir private Path directory;
   private Cluster cluster;
   private ClusterMember follower;
@@ -50,8 +53,7 @@ class SnapshotIT {
   /// The last revision before the test.
   private long start;
 
-  /// The tests cannot share a cluster, because a leader keeps more of its log after an aborted
-  /// transfer, and if its store is large.
+  /// The tests cannot share a cluster, because a leader keeps more of its log after a transfer.
   @BeforeEach
   void startCluster() throws Exception {
     cluster = Cluster.start(directory, "--snapshot-catchup-entries=20");
@@ -114,7 +116,7 @@ class SnapshotIT {
   void pausedFollowerWithOpenWatch_installsSnapshotWhileServing_missesNoEvents() throws Exception {
     BlockingQueue<WatchResponse> responses = watchFollower();
     follower.pause();
-    long last = writeExcluding(cluster, follower, MANY_WRITES);
+    long last = writeExcluding(cluster, follower, MANY_WRITES, VALUE_BYTES);
 
     follower.resume();
     CompletableFuture<Long> serializable = CompletableFuture.supplyAsync(() -> readUntil(last));
@@ -153,7 +155,7 @@ class SnapshotIT {
   void followerPaused_historyCompactedMeanwhile_watchIsCanceledAsCompacted() throws Exception {
     BlockingQueue<WatchResponse> responses = watchFollower();
     follower.pause();
-    long written = writeExcluding(cluster, follower, MANY_WRITES);
+    long written = writeExcluding(cluster, follower, MANY_WRITES, VALUE_BYTES);
     ClusterMember other = cluster.leader();
     var _ = other.kv().compact(CompactionRequest.newBuilder().setRevision(written).build());
     long last = writeExcluding(cluster, follower, WRITES);

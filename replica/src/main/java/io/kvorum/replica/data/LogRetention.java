@@ -30,7 +30,7 @@ final class LogRetention {
   static final long SEGMENT_BYTES = 16L << 20;
 
   private final Sources sources;
-  private final boolean retainsForAbsentPeers;
+  private final boolean isShortLog;
   private final Map<MemberId, Peer> peers = new TreeMap<>();
 
   /// @param bytesAfter the size of the entries after an index, or [Long#MAX_VALUE] if the log no
@@ -57,9 +57,11 @@ final class LogRetention {
     }
   }
 
-  LogRetention(Sources sources, boolean retainsForAbsentPeers) {
+  /// @param isShortLog whether the operator has asked for one, so that the store's size grants
+  ///   nothing
+  LogRetention(Sources sources, boolean isShortLog) {
     this.sources = sources;
-    this.retainsForAbsentPeers = retainsForAbsentPeers;
+    this.isShortLog = isShortLog;
   }
 
   /// Sets the other members. Until a new one reports, it is assumed to be at `initialIndex`.
@@ -108,11 +110,8 @@ final class LogRetention {
 
   private boolean isWorthKeeping(MemberId id, Peer peer, long index) {
     long lackingBytes = sources.bytesAfter().applyAsLong(index);
-    long storeBytes = Math.min(sources.storeBytes().getAsLong(), MAX_BYTES);
-    long limitBytes =
-        sources.isConnected().test(id)
-            ? Math.max(storeBytes, MIN_BYTES)
-            : retainsForAbsentPeers ? storeBytes : -1;
+    long storeBytes = isShortLog ? -1 : Math.min(sources.storeBytes().getAsLong(), MAX_BYTES);
+    long limitBytes = sources.isConnected().test(id) ? Math.max(storeBytes, MIN_BYTES) : storeBytes;
     boolean isWorthKeeping = lackingBytes <= limitBytes + peer.allowanceBytes;
     if (!isWorthKeeping || lackingBytes <= Math.min(limitBytes, peer.allowanceBytes / 4)) {
       peer.allowanceBytes = 0;

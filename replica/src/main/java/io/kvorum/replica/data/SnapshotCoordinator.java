@@ -26,7 +26,7 @@ import java.util.function.LongSupplier;
 public final class SnapshotCoordinator implements AutoCloseable {
   /// The default number of applied entries that Raft retains for slow followers, subject to a byte
   /// limit. If more are configured, the log retains them on disk regardless of their size. If fewer
-  /// are, it retains nothing else for an absent peer.
+  /// are, it retains no more for a larger store.
   private static final long DEFAULT_ENTRIES = RaftOptions.defaults().retention().entries();
 
   private final StoreSnapshots snapshots;
@@ -70,7 +70,7 @@ public final class SnapshotCoordinator implements AutoCloseable {
         new LogRetention(
             new LogRetention.Sources(
                 log::bytesAfter, store::sizeBytes, peer -> connections.uptime(peer).isPresent()),
-            catchUpEntries >= DEFAULT_ENTRIES);
+            catchUpEntries < DEFAULT_ENTRIES);
     setMembers(storage.configuration().members());
     SnapshotLimits limits = SnapshotLimits.defaults();
     this.outgoing =

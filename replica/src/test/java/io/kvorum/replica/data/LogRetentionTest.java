@@ -20,9 +20,9 @@ class LogRetentionTest {
   private long storeMib;
   private boolean isConnected;
   private DiskSpace disk = DiskSpace.UNKNOWN;
-  private LogRetention retention = newRetention(true);
+  private LogRetention retention = newRetention(false);
 
-  private LogRetention newRetention(boolean retainsForAbsentPeers) {
+  private LogRetention newRetention(boolean isShortLog) {
     firstIndex = 1;
     lastIndex = 0;
     var sources =
@@ -30,7 +30,7 @@ class LogRetentionTest {
             index -> index + 1 < firstIndex ? Long.MAX_VALUE : Math.max(0, lastIndex - index) * MIB,
             () -> storeMib * MIB,
             _ -> isConnected);
-    LogRetention created = new LogRetention(sources, retainsForAbsentPeers);
+    LogRetention created = new LogRetention(sources, isShortLog);
     created.setPeers(List.of(PEER), 0);
     return created;
   }
@@ -61,12 +61,14 @@ class LogRetentionTest {
     assertThat(countMissableEntries()).as("once it needs a snapshot").isZero();
   }
 
-  @Test
-  void shortLogConfigured_peerIsAbsent_nothingIsKept() {
+  @ParameterizedTest
+  @CsvSource({"true, 48", "false, 0"})
+  void shortLogConfigured_storeIsLarge_keepsNoMore(boolean connected, long expected) {
     storeMib = 500;
-    retention = newRetention(false);
+    isConnected = connected;
+    retention = newRetention(true);
 
-    assertThat(countMissableEntries()).isZero();
+    assertThat(countMissableEntries()).isEqualTo(expected);
   }
 
   @Test
@@ -96,7 +98,7 @@ class LogRetentionTest {
     SplittableRandom random = new SplittableRandom(Long.getLong("kvorum.seed", 1));
     isConnected = true;
     for (int run = 0; run < 200; run++) {
-      retention = newRetention(true);
+      retention = newRetention(false);
       storeMib = random.nextLong(1, 30_000);
       int rate = random.nextInt(1, 10);
       writeAndFlush(LogRetention.MAX_BYTES / MIB + 1, NOT_PINNED);
