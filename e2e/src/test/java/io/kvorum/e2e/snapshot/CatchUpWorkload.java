@@ -73,7 +73,7 @@ final class CatchUpWorkload {
       revision = put(others.getFirst(), "k" + i % 50, values.apply(new SplittableRandom(i)));
     }
     // A member truncates its log only up to the state it has flushed; defragmenting forces a flush.
-    // It defers the truncation while an earlier one is under way, so one flush may not suffice.
+    // It defers the truncation while an earlier one is running, so one flush may not suffice.
     for (int flush = 0; flush < 3; flush++) {
       revision = put(others.getFirst(), "flush", ByteString.EMPTY);
       for (ClusterMember member : others) {
