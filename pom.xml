@@ -902,6 +902,8 @@
                 </goals>
                 <configuration>
                   <skip>${analysis.skip}</skip>
+                  <!-- Error Prone needs the -J options below, even if Maven itself runs on the right JDK. -->
+                  <fork>true</fork>
                   <compileSourceRoots>
                     <root>${project.build.sourceDirectory}</root>
                     <root>${project.build.testSourceDirectory}</root>

@@ -44,6 +44,12 @@ public final class DiskBudget {
     return storeBytes + BACKUP_RESERVE_BYTES;
   }
 
+  /// Returns the free space with which a restore sorts its keys first: room for that copy of the
+  /// file, and for the store's files.
+  public static long sortedRestoreBytes(long fileBytes) {
+    return 3 * fileBytes + CONVERSION_RESERVE_BYTES;
+  }
+
   /// Returns what a small background write leaves, so that a store on the same disk is unaffected.
   public static long backgroundReserveBytes(long storeBytes) {
     return Math.max(BACKGROUND_MARGIN_BYTES, headroomBytes(dataReserveBytes(storeBytes)));

@@ -1,17 +1,16 @@
 package io.kvorum.server;
 
 import static io.kvorum.server.KvorumServer.CLOCK;
+import static io.kvorum.server.config.Settings.BCRYPT_COST;
+import static io.kvorum.server.config.Settings.CLIENT_CERT_AUTH;
+import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.config.Settings.FEATURE_GATES;
+import static io.kvorum.server.config.Settings.MAX_KEY_BYTES;
+import static io.kvorum.server.config.Settings.MAX_TXN_OPS;
+import static io.kvorum.server.config.Settings.WRITE_THROTTLE;
 import static io.kvorum.server.member.MemberThreads.SLOW_TICK_MILLIS;
 import static io.kvorum.server.member.MemberThreads.TICK_MILLIS;
-import static io.kvorum.server.member.config.Settings.BCRYPT_COST;
-import static io.kvorum.server.member.config.Settings.CLIENT_CERT_AUTH;
-import static io.kvorum.server.member.config.Settings.ELECTION_TIMEOUT;
-import static io.kvorum.server.member.config.Settings.ETCD_VERSION;
-import static io.kvorum.server.member.config.Settings.FEATURE_GATES;
-import static io.kvorum.server.member.config.Settings.MAX_KEY_BYTES;
-import static io.kvorum.server.member.config.Settings.MAX_TXN_OPS;
-import static io.kvorum.server.member.config.Settings.READ_MEMORY_BYTES;
-import static io.kvorum.server.member.config.Settings.WRITE_THROTTLE;
 
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
@@ -22,10 +21,12 @@ import io.kvorum.replica.limits.HeapLimits;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.read.LinearizableReads;
+import io.kvorum.server.admission.SnapshotPins;
+import io.kvorum.server.audit.AuditLog;
+import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.feature.MemberExtension;
 import io.kvorum.server.health.metrics.ServerMetrics;
 import io.kvorum.server.member.MemberThreads;
-import io.kvorum.server.member.config.MemberConfig;
 import io.kvorum.server.pipeline.AccessControl;
 import io.kvorum.server.pipeline.ClientServices;
 import io.kvorum.server.pipeline.KeySizeLimiter;
@@ -34,12 +35,10 @@ import io.kvorum.server.pipeline.ReadinessInterceptor;
 import io.kvorum.server.pipeline.ResponseHeaders;
 import io.kvorum.server.pipeline.ServiceContext;
 import io.kvorum.server.pipeline.WriteExecutor;
-import io.kvorum.server.pipeline.admission.MemoryBudget;
-import io.kvorum.server.pipeline.admission.SnapshotPins;
-import io.kvorum.server.pipeline.audit.AuditLog;
 import io.kvorum.server.service.auth.AuthService;
 import io.kvorum.server.service.cluster.ClusterService;
 import io.kvorum.server.service.kv.KvService;
+import io.kvorum.server.service.kv.StoredLeases;
 import io.kvorum.server.service.lease.LeaseService;
 import io.kvorum.server.service.lock.CoordinationServices;
 import io.kvorum.server.service.maintenance.MaintenanceService;
@@ -51,6 +50,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.LongSupplier;
 
 /// Assembles a [LocalMember]'s gRPC services, and the pipeline through which their requests pass.
 final class ClientApi {
@@ -96,7 +96,7 @@ final class ClientApi {
         new LeaseService(
             context,
             metrics.requests().instrument(member.lessor()),
-            kv.storedLeases(),
+            new StoredLeases(context),
             grantPolicy(),
             config.requestTimeout());
     var members =
@@ -112,6 +112,7 @@ final class ClientApi {
             replica.transfers(),
             threads.hashes(),
             member.backups(),
+            threads.scheduler(),
             metrics.backupRecorder(),
             defragmentation());
 
@@ -124,10 +125,8 @@ final class ClientApi {
     services.replaceAll(service -> () -> ServerInterceptors.intercept(service, interceptors));
     var calls = new ClientServices(context, sizes, readIndex, metrics.calls(), auditLog);
 
-    threads.scheduleAtFixedRate(TICK_MILLIS, now -> context.readBudget().tick());
     threads.scheduleAtFixedRate(TICK_MILLIS, now -> context.snapshotPins().tick());
-    threads.scheduleAtFixedRate(
-        TICK_MILLIS, now -> server.clients.port().budget().requests().tick());
+    threads.scheduleAtFixedRate(TICK_MILLIS, now -> server.clients.port().ledger().tick());
     threads.scheduleAtFixedRate(TICK_MILLIS, now -> watch.tick());
     threads.scheduleAtFixedRate(TICK_MILLIS, leases::tick);
     threads.scheduleAtFixedRate(SLOW_TICK_MILLIS, quota::tick);
@@ -145,8 +144,8 @@ final class ClientApi {
         new ReadIndexBarrier(
             metrics.requests().instrumentReads(readIndex), replica, server.clients.loops());
     var access = new AccessControl(store, tokens, config.get(CLIENT_CERT_AUTH), reads);
-    metrics.member().registerDelay(() -> applyDelayNanos() + member.watches().dispatchDelayNanos());
-    boolean isThrottled = config.get(WRITE_THROTTLE);
+    LongSupplier delayNanos = () -> applyDelayNanos() + member.watches().dispatchDelayNanos();
+    metrics.member().registerDelay(delayNanos);
     WriteExecutor.Submitter submitter =
         WriteExecutor.pipeline(
             replica.proposals(),
@@ -156,8 +155,7 @@ final class ClientApi {
             self,
             threads.pools().bulkReads(),
             member::lacksDiskSpace,
-            isThrottled ? this::applyDelayNanos : () -> 0,
-            isThrottled ? member.watches()::dispatchDelayNanos : () -> 0,
+            config.get(WRITE_THROTTLE) ? delayNanos : () -> 0,
             task -> threads.scheduleAtFixedRate(TICK_MILLIS, now -> task.run()),
             config.requestTimeout(),
             CLOCK);
@@ -167,11 +165,6 @@ final class ClientApi {
       submitter = server.tracing.get().instrument(submitter);
     }
     var writes = new WriteExecutor(submitter, headers, server.clients.loops(), access);
-    var readBudget =
-        new MemoryBudget(
-            new MemoryBudget.Size(
-                config.get(READ_MEMORY_BYTES), Runtime.getRuntime().maxMemory() / 4),
-            CLOCK);
     long pinnedBytes =
         (quota.quotaBytes() > 0 ? quota.quotaBytes() : StorageQuota.DEFAULT_BYTES) / 2;
     return new ServiceContext(
@@ -185,7 +178,6 @@ final class ClientApi {
         access,
         writes,
         reads,
-        readBudget,
         new SnapshotPins(store::replacedBytes, pinnedBytes),
         server.clients.loops(),
         threads.pools(),

@@ -3,13 +3,13 @@ package io.kvorum.server;
 import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.proto.admin.PurgeResponse;
 import io.kvorum.replica.data.MemberStorage;
+import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.feature.FeatureSupervisor;
 import io.kvorum.server.feature.MemberContext;
 import io.kvorum.server.health.ClusterMonitor;
 import io.kvorum.server.health.ClusterReport;
 import io.kvorum.server.health.Findings;
 import io.kvorum.server.health.metrics.Meters;
-import io.kvorum.server.member.config.MemberConfig;
 import io.kvorum.server.pipeline.ServiceContext;
 import java.util.List;
 
@@ -38,7 +38,7 @@ record FeatureContext(
 
   @Override
   public Clients clients() {
-    return new Clients(server.clients.port().budget(), api.watch, api.auth);
+    return new Clients(server.clients.port().ledger(), api.watch, api.auth);
   }
 
   @Override

@@ -1,9 +1,9 @@
 package io.kvorum.server;
 
-import static io.kvorum.server.member.config.Settings.ENABLE_DISTRIBUTED_TRACING;
-import static io.kvorum.server.member.config.Settings.ETCD_VERSION;
-import static io.kvorum.server.member.config.Settings.SNAPSHOT_CATCHUP_ENTRIES;
-import static io.kvorum.server.member.config.Settings.SNAPSHOT_COUNT;
+import static io.kvorum.server.config.Settings.ENABLE_DISTRIBUTED_TRACING;
+import static io.kvorum.server.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.config.Settings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.kvorum.server.config.Settings.SNAPSHOT_COUNT;
 import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
@@ -12,23 +12,22 @@ import io.kvorum.common.PortReservations;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.server.config.ConfigException;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.SettingValues;
 import io.kvorum.server.feature.Feature;
 import io.kvorum.server.feature.ServerExtension;
 import io.kvorum.server.health.metrics.ServerMetrics;
+import io.kvorum.server.lifecycle.Lifecycle;
 import io.kvorum.server.member.ClientEndpoint;
 import io.kvorum.server.member.MemberResources;
 import io.kvorum.server.member.StartupException;
 import io.kvorum.server.member.bootstrap.BootstrapGuard;
-import io.kvorum.server.member.config.ConfigException;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.config.SettingValues;
-import io.kvorum.server.member.lifecycle.Lifecycle;
-import io.kvorum.server.pipeline.ClientServices;
 import io.kvorum.server.pipeline.TracingInterceptor;
-import io.kvorum.server.pipeline.api.RpcTable;
 import io.kvorum.server.recovery.Supervisor;
 import io.kvorum.server.recovery.repair.StoreRepair;
 import io.kvorum.server.recovery.replacement.AutoReplace;
+import io.kvorum.server.rpc.RpcTable;
 import io.kvorum.server.transport.peer.PeerEndpoint;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -96,14 +95,14 @@ public final class KvorumServer implements AutoCloseable {
     this.hooks = builder.hooks;
     this.features = List.copyOf(builder.features);
     this.extensions = builder.features.stream().map(it -> it.configure(builder.settings)).toList();
-    this.comparedSettings = builder.settings.describeCompared(config);
+    this.comparedSettings = builder.settings.describeCompared();
     this.rpcs = new RpcTable(collect(builder.features, Feature::rpcs));
     logStart();
 
     this.metrics = new ServerMetrics(config, lifecycle::state, actions, CLOCK);
     var traffic = new ArrayList<>(collect(extensions, ServerExtension::tracers));
     traffic.addFirst(metrics.trafficTracerFactory());
-    this.tracers = ClientServices.tracers(traffic);
+    this.tracers = List.copyOf(traffic);
     this.tracing =
         config.get(ENABLE_DISTRIBUTED_TRACING)
             ? Optional.of(resources.add(TracingInterceptor.create(config)))
@@ -262,7 +261,7 @@ public final class KvorumServer implements AutoCloseable {
       return this;
     }
 
-    /// Sets any flag of `kvorum server` (spec/operations.md §1), as in `set("election-timeout",
+    /// Sets any flag of `kvorum server` (reference/flags.md), as in `set("election-timeout",
     /// "500")`. Unlike in the program, the advertised URLs default to the listen URLs, in which
     /// port 0 selects a free port.
     ///

@@ -1,18 +1,18 @@
 package io.kvorum.server;
 
 import static io.kvorum.server.KvorumServer.CLOCK;
+import static io.kvorum.server.config.Settings.AUDIT_LOG;
+import static io.kvorum.server.config.Settings.AUTO_DISARM_NOSPACE;
+import static io.kvorum.server.config.Settings.BOOTSTRAP_MARKER;
+import static io.kvorum.server.config.Settings.CLIENT_CERT_AUTH;
+import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.config.Settings.FEATURE_GATES;
+import static io.kvorum.server.config.Settings.MAX_LEARNERS;
+import static io.kvorum.server.config.Settings.RESERVE_DISK_SPACE;
+import static io.kvorum.server.config.Settings.STRICT_RECONFIG_CHECK;
 import static io.kvorum.server.member.MemberThreads.SLOW_TICK_MILLIS;
 import static io.kvorum.server.member.MemberThreads.TICK_MILLIS;
-import static io.kvorum.server.member.config.Settings.AUDIT_LOG;
-import static io.kvorum.server.member.config.Settings.AUTO_DISARM_NOSPACE;
-import static io.kvorum.server.member.config.Settings.BOOTSTRAP_MARKER;
-import static io.kvorum.server.member.config.Settings.CLIENT_CERT_AUTH;
-import static io.kvorum.server.member.config.Settings.ELECTION_TIMEOUT;
-import static io.kvorum.server.member.config.Settings.ETCD_VERSION;
-import static io.kvorum.server.member.config.Settings.FEATURE_GATES;
-import static io.kvorum.server.member.config.Settings.MAX_LEARNERS;
-import static io.kvorum.server.member.config.Settings.RESERVE_DISK_SPACE;
-import static io.kvorum.server.member.config.Settings.STRICT_RECONFIG_CHECK;
 
 import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.common.DirectoryChangedException;
@@ -23,7 +23,9 @@ import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.raft.peer.StartupPeerServer;
 import io.kvorum.replica.auth.AuthState;
+import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.DiskSpaceMonitor;
 import io.kvorum.replica.data.MemberStorage;
@@ -46,6 +48,9 @@ import io.kvorum.replica.membership.ReconfigurationValidator;
 import io.kvorum.replica.membership.VersionJson;
 import io.kvorum.replica.peer.PeerRpc;
 import io.kvorum.replica.state.ClusterState;
+import io.kvorum.server.audit.AuditLog;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.MemberConfig.Discovery;
 import io.kvorum.server.feature.MemberExtension;
 import io.kvorum.server.feature.ServerExtension;
 import io.kvorum.server.health.ClusterMonitor;
@@ -55,6 +60,10 @@ import io.kvorum.server.health.HealthReporter;
 import io.kvorum.server.health.LeadershipGuard;
 import io.kvorum.server.health.StatusProber;
 import io.kvorum.server.health.metrics.MemberMetrics;
+import io.kvorum.server.http.DebugVars;
+import io.kvorum.server.http.MemberProbes;
+import io.kvorum.server.lifecycle.LifecycleEvent;
+import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.member.AttributePublisher;
 import io.kvorum.server.member.MemberResources;
 import io.kvorum.server.member.MemberThreads;
@@ -62,16 +71,10 @@ import io.kvorum.server.member.StartupException;
 import io.kvorum.server.member.bootstrap.BootstrapGuard;
 import io.kvorum.server.member.bootstrap.Bootstrapper;
 import io.kvorum.server.member.bootstrap.StartupProgressLogger;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.config.MemberConfig.Discovery;
-import io.kvorum.server.member.lifecycle.LifecycleEvent;
 import io.kvorum.server.pipeline.ReadinessInterceptor;
-import io.kvorum.server.pipeline.audit.AuditLog;
 import io.kvorum.server.recovery.Supervisor;
 import io.kvorum.server.recovery.repair.RepairSource;
 import io.kvorum.server.recovery.replacement.AutoReplace;
-import io.kvorum.server.transport.http.DebugVars;
-import io.kvorum.server.transport.http.MemberProbes;
 import io.kvorum.server.transport.net.ListenerSpec;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -86,9 +89,11 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// A running cluster member. It is assembled in this order:
 ///
@@ -104,6 +109,10 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
   private final MemberConfig config;
   private final MemberResources resources;
   private final MemberStorage storage;
+
+  /// Serves the peer port until the log has been replayed.
+  private final AtomicReference<@Nullable StartupPeerServer> statusServer = new AtomicReference<>();
+
   private final MemberThreads threads;
   private final WatchHub watches;
   private final Replica replica;
@@ -163,6 +172,7 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
     this.metrics = server.metrics.member();
     this.resources = resources;
     resources.add(metrics::detach);
+    resources.add(this::closeStatusServer);
     this.storage = resources.add(openStorage());
     onOpened.accept(storage.directory().pin());
     this.store = storage.store();
@@ -182,7 +192,6 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
     this.checks = new StartupChecks(config, replica);
     this.backups = new OnlineBackupSource(store, storage.tempDirectory());
     this.lessor = newLessor();
-    this.validator = newValidator();
 
     long nowNanos = CLOCK.getAsLong();
     Runnable freeSpace = config.get(RESERVE_DISK_SPACE) ? store::flushAsync : () -> {};
@@ -197,6 +206,7 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
     this.leadership =
         new LeadershipGuard(config, replica.self(), replica.transfers(), server.actions, nowNanos);
     this.monitor = newClusterMonitor(disks, nowNanos);
+    this.validator = newValidator();
 
     DivergenceMonitor divergence = newDivergenceMonitor(nowNanos);
     replica.setSnapshotGate(divergence::whenSnapshotAllowed);
@@ -215,17 +225,29 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
         extension.prepareDirectory(config, server.peers, server.lifecycle, options);
       }
       StoreOptions storeOptions = server.hooks.tune(config.storeOptions());
-      return server.autoReplace.isPresent()
-          ? server.autoReplace.get().open(storeOptions, options)
-          : Bootstrapper.open(
-              config,
-              storeOptions,
-              options,
-              server.lifecycle,
-              () -> Bootstrapper.bootstrap(config, server.bootstrapGuard));
+      DataDirectory directory =
+          server.autoReplace.isPresent()
+              ? server.autoReplace.get().open(options)
+              : Bootstrapper.openDirectory(
+                  config,
+                  options,
+                  server.lifecycle,
+                  () -> Bootstrapper.bootstrap(config, server.bootstrapGuard));
+      reportLoading("opening its store, and reading its log");
+      server.peers.tryServeStatus().ifPresent(statusServer::set);
+      return Bootstrapper.openStorage(config, directory, storeOptions, options);
     } catch (DataDirectoryException e) {
       throw new StartupException(e);
     }
+  }
+
+  private void reportLoading(String activity) {
+    server.lifecycle.on(
+        new LifecycleEvent.StepStarted(ServerState.Checking.OWN_DATA + ": it is " + activity));
+  }
+
+  private void closeStatusServer() {
+    Optional.ofNullable(statusServer.getAndSet(null)).ifPresent(StartupPeerServer::close);
   }
 
   private Optional<AuditLog> openAuditLog() throws StartupException {
@@ -264,7 +286,8 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
             : ReconfigurationChecks.OFF,
         config.get(MAX_LEARNERS),
         replica::clusterState,
-        replica.peers().connections());
+        replica.peers().connections(),
+        monitor::isBehind);
   }
 
   private ClusterMonitor newClusterMonitor(DiskSpaceMonitor disks, long nowNanos) {
@@ -286,6 +309,7 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
             disks,
             replica.peers().connections(),
             replica.transfers(),
+            replica.snapshots()::incoming,
             diskGuard::rejectsGrowth,
             report -> {
               report.getHistoryBuilder().setUndoWindow(trimmer.report());
@@ -417,11 +441,18 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
         () -> store.appliedIndex() >= lastIndex && !checks.hasInitialCheck());
   }
 
+  /// Waits until this member has applied every entry known to be committed. It must not connect to
+  /// peers until then, because its incarnation and its history decide which of them it accepts.
   private void replayLog() throws StartupException {
-    server.lifecycle.on(new LifecycleEvent.StepStarted("its log, and replaying it"));
+    long commitIndex = storage.openedLog().recoveredLog().hardState().commitIndex();
     StartupProgressLogger replay = StartupProgressLogger.begin("the log to be replayed");
     try (replay) {
-      replica.awaitCommitted();
+      replica.awaitApplied(
+          commitIndex,
+          applied ->
+              reportLoading(
+                  "replaying its log, and has applied Raft index %d of %d"
+                      .formatted(applied, commitIndex)));
     }
   }
 
@@ -432,9 +463,15 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
         new ClusterVersionMonitor(
             config.get(ETCD_VERSION), cluster, raft, replica.broadcaster(), replica.proposals());
     new RepairSource(
-            raft, cluster, replica.peers(), replica.snapshots().sender(), scrubber::verifySource)
+            raft,
+            cluster,
+            replica.peers(),
+            replica.snapshots().sender(),
+            scrubber::verifySource,
+            replica.disk()::checkLiveness)
         .register();
     server.autoReplace.ifPresent(this::watchForStaleness);
+    closeStatusServer();
     replica.open();
     threads.scheduleAtFixedRate(TICK_MILLIS, replica::tick);
     threads.scheduleAtFixedRate(TICK_MILLIS, versions::tick);

@@ -1,10 +1,10 @@
 package io.kvorum.server;
 
-import static io.kvorum.server.member.config.Settings.ELECTION_TIMEOUT;
-import static io.kvorum.server.member.config.Settings.HEARTBEAT_INTERVAL;
-import static io.kvorum.server.member.config.Settings.PRE_VOTE;
-import static io.kvorum.server.member.config.Settings.SNAPSHOT_CATCHUP_ENTRIES;
-import static io.kvorum.server.member.config.Settings.SNAPSHOT_COUNT;
+import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.Settings.HEARTBEAT_INTERVAL;
+import static io.kvorum.server.config.Settings.PRE_VOTE;
+import static io.kvorum.server.config.Settings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.kvorum.server.config.Settings.SNAPSHOT_COUNT;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
@@ -30,12 +30,12 @@ import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.replica.apply.Applier;
 import io.kvorum.replica.apply.ApplyLimits;
 import io.kvorum.replica.apply.ApplyListener;
-import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.command.ProposalId;
 import io.kvorum.replica.data.DiskMonitor;
 import io.kvorum.replica.data.FlushScheduler;
 import io.kvorum.replica.data.HistoryEraser;
 import io.kvorum.replica.data.IncarnationFile;
+import io.kvorum.replica.data.LogRetentionLimits;
 import io.kvorum.replica.data.MemberListFile;
 import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.data.SnapshotCoordinator;
@@ -49,19 +49,18 @@ import io.kvorum.replica.peer.PeerBroadcaster;
 import io.kvorum.replica.proposal.ApplyBacklog;
 import io.kvorum.replica.proposal.ProposalLimits;
 import io.kvorum.replica.proposal.ProposalTracker;
-import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.read.AppliedIndex;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadLimits;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.replica.state.ServingState;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.TokenKind;
 import io.kvorum.server.feature.MemberContext;
 import io.kvorum.server.health.metrics.ServerMetrics;
+import io.kvorum.server.lifecycle.LifecycleEvent;
 import io.kvorum.server.member.MemberResources;
 import io.kvorum.server.member.StartupException;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.config.MemberConfig.TokenKind;
-import io.kvorum.server.member.lifecycle.LifecycleEvent;
 import io.kvorum.server.transport.peer.PeerService;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -72,6 +71,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -147,7 +147,9 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
     this.metrics = server.metrics;
     this.resources = resources;
     this.raft = createRaftNode(server.hooks.tune(raftOptions()), nanoClock);
-    this.eraser = new HistoryEraser(storage, raft, nanoClock);
+    this.eraser =
+        new HistoryEraser(
+            storage, raft, () -> snapshots().abandonInterruptedTransfers(), nanoClock);
     this.watches = watches;
     this.proposalTracker =
         new ProposalTracker(
@@ -220,6 +222,7 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
             new SnapshotCoordinator(
                 storage,
                 config.get(SNAPSHOT_CATCHUP_ENTRIES),
+                server.hooks.tune(LogRetentionLimits.DEFAULTS),
                 peers.snapshots(),
                 peers.connections(),
                 raft,
@@ -408,11 +411,12 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
     MemberListFile.update(storage.directory(), state.membership().getMembersList());
   }
 
-  /// Waits until this member has applied every entry known to be committed. It must not connect to
-  /// peers until then, because its incarnation and its history decide which of them it accepts.
-  void awaitCommitted() throws StartupException {
+  /// Waits until this member has applied `index`, and meanwhile passes its applied index to
+  /// `progress`.
+  void awaitApplied(long index, LongConsumer progress) throws StartupException {
     try {
-      while (appliedIndex.get() < storage.openedLog().recoveredLog().hardState().commitIndex()) {
+      while (appliedIndex.get() < index) {
+        progress.accept(appliedIndex.get());
         resources.checkNotFailed();
         Thread.sleep(APPLIED_POLL_MILLIS);
       }
@@ -509,11 +513,7 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
 
     @Override
     public boolean supportsFeatureLevel(int level) {
-      return level
-          <= clusterState()
-              .version()
-              .map(ClusterVersion::getFeatureLevel)
-              .orElse(FeatureLevel.INITIAL);
+      return level <= clusterState().featureLevel();
     }
 
     @Override

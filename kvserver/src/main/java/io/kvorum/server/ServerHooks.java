@@ -6,6 +6,7 @@ import io.kvorum.mvcc.watch.WatchLimits;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.node.RaftNodeOptions;
 import io.kvorum.replica.apply.ApplyLimits;
+import io.kvorum.replica.data.LogRetentionLimits;
 import io.netty.channel.Channel;
 
 /// The points at which `kvorum-embedded` (decision 23) and the simulator (decision 24) extend a
@@ -38,6 +39,10 @@ public interface ServerHooks {
   }
 
   default LogOptions tune(LogOptions limits) {
+    return limits;
+  }
+
+  default LogRetentionLimits tune(LogRetentionLimits limits) {
     return limits;
   }
 

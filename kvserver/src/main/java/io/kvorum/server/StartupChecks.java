@@ -1,17 +1,17 @@
 package io.kvorum.server;
 
-import static io.kvorum.server.member.config.Settings.ELECTION_TIMEOUT;
-import static io.kvorum.server.member.config.Settings.FEATURE_GATES;
-import static io.kvorum.server.member.config.Settings.HEARTBEAT_INTERVAL;
+import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.Settings.FEATURE_GATES;
+import static io.kvorum.server.config.Settings.HEARTBEAT_INTERVAL;
 
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.integrity.Scrubber;
+import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.member.StartupException;
 import io.kvorum.server.member.bootstrap.Bootstrapper;
 import io.kvorum.server.member.bootstrap.StartupProgressLogger;
-import io.kvorum.server.member.config.MemberConfig;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.etcd.Member;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.member.config.ConfigException;
+import io.kvorum.server.config.ConfigException;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -11,9 +11,9 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import io.kvorum.server.ServerAdmin;
 import io.kvorum.server.ServerHooks;
+import io.kvorum.server.config.SettingValues;
 import io.kvorum.server.feature.Feature;
 import io.kvorum.server.member.StartupException;
-import io.kvorum.server.member.config.SettingValues;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 

@@ -2,6 +2,9 @@ package io.kvorum.server;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.properties.HasName.Predicates.nameMatching;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
@@ -31,6 +34,26 @@ class ArchitectureTest {
     slices().matching("io.kvorum.(**)").should().beFreeOfCycles().check(CLASSES);
   }
 
+  /// Each top-level package counts as one, together with its subpackages.
+  @Test
+  void topLevelPackages_compiled_importEachOtherOneWay() {
+    slices().matching("io.kvorum.server.(*)..").should().beFreeOfCycles().check(CLASSES);
+  }
+
+  /// That package lists each such use, with its reason and its test.
+  @Test
+  void internalsOfGrpcAndItsHttp2Codec_areUsedOnlyByOnePackage() {
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("io.kvorum.server.transport.grpc")
+        .should()
+        .dependOnClassesThat(
+            resideInAnyPackage("io.grpc.internal..", "io.grpc.netty..")
+                .or(nameMatching("io[.]grpc[.](Internal|Decompressor).*"))
+                .or(nameMatching("io[.]netty[.].*[.]Http2(Connection|Stream|FrameListener).*")))
+        .check(CLASSES);
+  }
+
   @Test
   void library_compiled_usesNoCliLogbackOrFlagParser() {
     noClasses()
@@ -41,15 +64,18 @@ class ArchitectureTest {
   }
 
   @Test
-  void netty_isUsedOnlyByTransportAndTls() {
+  void nettyBeyondItsBuffers_isUsedOnlyByTransport() {
     noClasses()
         .that()
         .resideOutsideOfPackages(
-            "io.kvorum.server.transport.net..", "io.kvorum.server.transport.tls..")
+            "io.kvorum.server.transport.grpc..",
+            "io.kvorum.server.transport.net..",
+            "io.kvorum.server.transport.tls..")
         .and(not(EXTENSION_API))
         .should()
-        .dependOnClassesThat()
-        .resideInAPackage("io.netty..")
+        .dependOnClassesThat(
+            resideInAPackage("io.netty..")
+                .and(not(nameMatching("io[.]netty[.](buffer[.].*|util[.]ReferenceCounted)"))))
         .check(CLASSES);
   }
 

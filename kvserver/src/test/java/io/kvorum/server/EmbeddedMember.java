@@ -2,8 +2,8 @@ package io.kvorum.server;
 
 import static io.kvorum.common.PortReservations.loopbackPort;
 
+import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.member.StartupException;
-import io.kvorum.server.member.config.MemberConfig;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;

@@ -31,10 +31,10 @@ import io.kvorum.replica.command.ProposalId;
 import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberChange;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.lifecycle.Lifecycle;
 import io.kvorum.server.member.bootstrap.BootstrapGuard;
 import io.kvorum.server.member.bootstrap.Bootstrapper;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.lifecycle.Lifecycle;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -100,13 +100,15 @@ class ForceNewClusterRecoveryIT {
   }
 
   private void open(MemberConfig config, StorageAction storageAction) throws Exception {
-    MemberStorage files =
-        Bootstrapper.open(
+    LogOptions logOptions = LogOptions.defaults(System::nanoTime);
+    var directory =
+        Bootstrapper.openDirectory(
             config,
-            StoreOptions.defaults(),
-            LogOptions.defaults(System::nanoTime),
+            logOptions,
             new Lifecycle(),
             () -> Bootstrapper.bootstrap(config, new BootstrapGuard(config, List.of())));
+    MemberStorage files =
+        Bootstrapper.openStorage(config, directory, StoreOptions.defaults(), logOptions);
     try {
       storageAction.run(files);
     } finally {

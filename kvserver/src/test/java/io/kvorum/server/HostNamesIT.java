@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.client.core.RpcClient;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.member.StartupException;
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
 import io.kvorum.server.transport.tls.TestCa;
 import java.net.URI;
 import java.nio.file.Files;

@@ -4,8 +4,8 @@ import static io.kvorum.common.PortReservations.loopbackPort;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.core.RpcClient;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.member.StartupException;
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
 import io.kvorum.server.transport.tls.TestCa;
 import java.io.IOException;
 import java.net.URI;

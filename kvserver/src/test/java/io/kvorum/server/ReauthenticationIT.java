@@ -25,7 +25,7 @@ import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.replica.command.Principal;
-import io.kvorum.server.member.config.MemberConfig.TokenKind;
+import io.kvorum.server.config.TokenKind;
 import io.kvorum.server.service.auth.TestJwts;
 import java.nio.file.Files;
 import java.nio.file.Path;

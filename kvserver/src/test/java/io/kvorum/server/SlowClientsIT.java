@@ -13,6 +13,8 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.kvorum.proto.etcd.CompactionRequest;
+import io.kvorum.proto.etcd.DeleteRangeRequest;
+import io.kvorum.proto.etcd.DeleteRangeResponse;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.PutRequest;
@@ -28,9 +30,10 @@ import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
-import io.kvorum.server.pipeline.admission.ClientBudget;
-import io.kvorum.server.pipeline.admission.ConnectionAccount;
-import io.kvorum.server.pipeline.admission.Refusals;
+import io.kvorum.server.admission.ConnectionAccount;
+import io.kvorum.server.admission.MemoryLedger;
+import io.kvorum.server.admission.Purpose;
+import io.kvorum.server.admission.Refusals;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -69,6 +72,13 @@ class SlowClientsIT {
   private static final RangeRequest ALL =
       RangeRequest.newBuilder().setKey(bytes("k")).setRangeEnd(bytes("l")).build();
 
+  private static final DeleteRangeRequest DELETE_ALL =
+      DeleteRangeRequest.newBuilder()
+          .setKey(ALL.getKey())
+          .setRangeEnd(ALL.getRangeEnd())
+          .setPrevKv(true)
+          .build();
+
   private final SplittableRandom random = new SplittableRandom(7);
   @TempDir private Path directory;
   private RunningMember member;
@@ -101,7 +111,8 @@ class SlowClientsIT {
     slowChannel.shutdownNow();
     try {
       eventually(() -> assertThat(member.metric(OPEN_READS)).isZero());
-      eventually(() -> assertThat(budget().requests().used().heapBytes()).isZero());
+      eventually(() -> assertThat(ledger().reservedBytes(Purpose.REQUEST)).isZero());
+      eventually(() -> assertThat(ledger().reservedBytes(Purpose.RESPONSE)).isZero());
     } finally {
       member.close();
     }
@@ -159,8 +170,31 @@ class SlowClientsIT {
     assertNobodyWasRefused();
     IntStream.range(0, 5).forEach(_ -> put(key(0), 1 << 20));
 
-    eventually(() -> assertThat(budget().refusals().count(Refusals.Reason.PREEMPTED)).isOne());
+    eventually(() -> assertThat(ledger().refusals().count(Refusals.Reason.PREEMPTED)).isOne());
     assertThat(call.awaitStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
+  }
+
+  @Test
+  void deleteOfTwiceTheBudget_returnsAllPreviousValues() {
+    List<ByteString> values = IntStream.range(0, 32).mapToObj(i -> put(key(i), 1 << 20)).toList();
+
+    DeleteRangeResponse response = kv.deleteRange(DELETE_ALL);
+
+    assertThat(response.getPrevKvsList().stream().map(KeyValue::getValue).toList().equals(values))
+        .isTrue();
+    assertNobodyWasRefused();
+  }
+
+  @Test
+  void pausedResponseToADelete_isPreempted_saysThatTheDeleteTookEffect() throws Exception {
+    IntStream.range(0, 10).forEach(i -> put(key(i), 1 << 20));
+    var call = new PausedCall<>(KVGrpc.getDeleteRangeMethod(), DELETE_ALL);
+    call.started.get();
+
+    IntStream.range(0, 27).forEach(_ -> put(key(0), 1 << 20));
+
+    eventually(() -> assertThat(ledger().refusals().count(Refusals.Reason.PREEMPTED)).isOne());
+    assertThat(call.awaitStatus().getDescription()).startsWith("kvorum: the request took effect");
   }
 
   @Test
@@ -201,7 +235,7 @@ class SlowClientsIT {
       eventually(() -> assertThat(member.metric(OPEN_READS)).isGreaterThan(pausedReads));
       Thread.sleep(500); // fills the socket
 
-      budget().connections().forEach(ConnectionAccount::disconnect);
+      ledger().connections().forEach(ConnectionAccount::disconnect);
 
       eventually(() -> assertThat(member.metric(OPEN_READS)).isZero());
     } finally {
@@ -220,15 +254,15 @@ class SlowClientsIT {
     }
     var third = new PausedCall<>(MaintenanceGrpc.getSnapshotMethod(), request);
     assertThat(third.started).failsWithin(Duration.ofSeconds(1));
-    assertThat(budget().refusals().count(Refusals.Reason.STARVED)).isOne();
-    long usedBytes = budget().usedBytes();
+    assertThat(ledger().refusals().count(Refusals.Reason.STARVED)).isOne();
+    long usedBytes = ledger().usedBytes();
 
     for (int i = 0; i < 500; i++) {
       new PausedCall<>(MaintenanceGrpc.getSnapshotMethod(), request).call.cancel("enough", null);
     }
     var _ = KVGrpc.newBlockingStub(slowChannel).range(ALL.toBuilder().setCountOnly(true).build());
 
-    eventually(() -> assertThat(budget().usedBytes()).isLessThan(usedBytes + (256 << 10)));
+    eventually(() -> assertThat(ledger().usedBytes()).isLessThan(usedBytes + (256 << 10)));
   }
 
   @Test
@@ -303,7 +337,7 @@ class SlowClientsIT {
   }
 
   private void assertNobodyWasRefused() {
-    assertThat(budget().refusals().summaries())
+    assertThat(ledger().refusals().summaries())
         .allMatch(summary -> summary.reason() == Refusals.Reason.THROTTLED);
   }
 
@@ -311,8 +345,8 @@ class SlowClientsIT {
     return server.endpoints().getFirst();
   }
 
-  private ClientBudget budget() {
-    return server.clients.port().budget();
+  private MemoryLedger ledger() {
+    return server.clients.port().ledger();
   }
 
   private static ByteString key(int number) {

@@ -19,6 +19,7 @@ final class ApplierView implements AutoCloseable {
   final LatestRecordLookup latestRecords;
   private final long cacheBytes;
   private RecordCache cache;
+  private final PastCounts pastCounts = new PastCounts(PastCounts.DEFAULT_BYTES);
   final StoreCounters counters;
   final KeyWriter keyWriter;
   MetadataHash metadataHash;
@@ -110,6 +111,7 @@ final class ApplierView implements AutoCloseable {
         db.newSnapshotView(),
         blocks.publish(),
         isRebasing ? new RecordCache(0) : cache,
+        isRebasing ? PastCounts.NONE : pastCounts,
         auth,
         metadataHash.sum(),
         isRebasing);

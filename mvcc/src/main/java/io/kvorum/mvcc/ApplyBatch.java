@@ -289,7 +289,7 @@ public final class ApplyBatch {
 
   HistoricalKeySpace historicalKeys(Revision end, Revision historyEnd) {
     return new HistoricalKeySpace(
-        view.currentKeys(), end, historyEnd, view.counters.lastDeleteRevision);
+        view.currentKeys(), end, historyEnd, view.counters.lastDeleteRevision, PastCounts.NONE);
   }
 
   void checkReadable(long revision) {

@@ -46,7 +46,7 @@ final class DbMaintenance implements AutoCloseable {
       FailureLatch failureLatch,
       long durableIndex) {
     this.thread = new MaintenanceThread(purgeQueue, latestState, failureLatch);
-    this.tombstones = new TombstonePurger(thread);
+    this.tombstones = new TombstonePurger(thread, this::flushNow);
     this.stripper = new PrevValueStripper(thread);
     this.durableIndex = durableIndex;
   }

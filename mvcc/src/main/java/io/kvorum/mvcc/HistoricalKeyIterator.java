@@ -77,9 +77,14 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
 
   @Override
   public long countRemaining() {
+    return countUpTo(Long.MAX_VALUE);
+  }
+
+  /// Like [#countRemaining], but stops at `limit`.
+  long countUpTo(long limit) {
     long count = 0;
     for (StoredRecord latestRecord = nextRecord();
-        latestRecord != null;
+        latestRecord != null && count < limit;
         latestRecord = nextRecord()) {
       if (versionResolver.isLiveAt(key, latestRecord, end)) {
         count++;

@@ -17,8 +17,14 @@ import org.jspecify.annotations.Nullable;
 /// @param historyEnd the exclusive end of the view's history
 /// @param lastDeleteRevision the main revision of the view's latest delete
 record HistoricalKeySpace(
-    CurrentKeySpace current, Revision end, Revision historyEnd, long lastDeleteRevision)
+    CurrentKeySpace current,
+    Revision end,
+    Revision historyEnd,
+    long lastDeleteRevision,
+    PastCounts pastCounts)
     implements KeySpace {
+  /// With fewer later revisions, scanning them is cheaper than remembering a count.
+  private static final int MIN_REVISIONS_TO_REMEMBER = 8;
 
   @Override
   public Optional<StoredRecord> get(byte[] key) {
@@ -55,12 +61,38 @@ record HistoricalKeySpace(
     return new HistoricalKeyIterator(this, newVersionResolver(), range);
   }
 
-  /// Either subtracts the keys created since the read revision from the current count, or checks
-  /// each key individually, whichever scans fewer rows (spec/mvcc.md §5).
   @Override
   public long count(KeyRange range) {
+    if (laterRevisions() < MIN_REVISIONS_TO_REMEMBER || range.isEmpty()) {
+      return countFromScratch(range);
+    }
+    long count =
+        pastCounts
+            .findEnclosing(end, range)
+            .flatMap(enclosing -> countFrom(enclosing, range))
+            .orElseGet(() -> countFromScratch(range));
+    pastCounts.add(end, range, count);
+    return count;
+  }
+
+  private long laterRevisions() {
+    return historyEnd.main() - end.main();
+  }
+
+  /// Subtracts the keys before the range, unless they are more than the later revisions.
+  private Optional<Long> countFrom(PastCounts.Count enclosing, KeyRange range) {
+    KeyRange before = new KeyRange(enclosing.start(), Optional.of(range.start()));
+    try (var rows = new HistoricalKeyIterator(this, newVersionResolver(), before)) {
+      long keys = before.isEmpty() ? 0 : rows.countUpTo(laterRevisions());
+      return keys < laterRevisions() ? Optional.of(enclosing.keys() - keys) : Optional.empty();
+    }
+  }
+
+  /// Either subtracts the keys created since the read revision from the current count, or checks
+  /// each key individually, whichever scans fewer rows (spec/mvcc.md §5).
+  private long countFromScratch(KeyRange range) {
     long currentCount = current.count(range);
-    if (historyEnd.main() - end.main() < currentCount) {
+    if (laterRevisions() < currentCount) {
       return currentCount - countNetCreations(range);
     }
     try (LiveKeyIterator rows = iterator(range)) {

@@ -1,5 +1,7 @@
 package io.kvorum.mvcc;
 
+import com.google.protobuf.UnsafeByteOperations;
+import io.kvorum.mvcc.ChangeFinder.Budget;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryIterator;
 import io.kvorum.mvcc.rocks.HistoryTable;
@@ -8,59 +10,104 @@ import io.kvorum.mvcc.rocks.StoredRecord;
 import io.kvorum.mvcc.rocks.ValueTable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
-/// Converts history rows into watch events (spec/mvcc.md §6). Throws
+/// Reads one slice of the changes of some keys, as watch events (spec/mvcc.md §6). Throws
 /// [io.kvorum.mvcc.rocks.HistoryGapException] rather than skip a missing row.
+///
+/// It scans the history, and loads the values only of those keys. If they are quiet, a
+/// [ChangeFinder] can be much faster, but only trying shows that. So whenever the work spent on
+/// other keys has quadrupled, the finder gets half as much. The total is within a small factor of
+/// the cheaper way.
 final class HistoryReader {
+  /// Enough for the finder to look at one key with a change or two.
+  private static final long FIRST_ATTEMPT_COST = 64;
+
+  /// Ends a slice after some tens of milliseconds, so that other readers get their turn.
+  private static final long MAX_SKIPPED_COST = 64 << 10;
+
+  /// The finder is not tried while more than 1/n of the scan is useful.
+  private static final int QUIET_DIVISOR = 16;
+
   private final StateView view;
   private final HistoryTable history;
   private final long currentRevision;
+  private final RangeSet keys;
+  private final List<HistoryEntry> matches = new ArrayList<>();
+  private long matchedBytes;
 
-  HistoryReader(StateView view, long currentRevision) {
+  HistoryReader(StateView view, long currentRevision, RangeSet keys) {
     this.view = view;
     this.history = new HistoryTable(view);
     this.currentRevision = currentRevision;
+    this.keys = keys;
   }
 
   /// Reads whole revisions starting at `fromRevision` until a limit is reached, and at least one if
-  /// available. Always stops before a revision larger than [HistorySlice#MAX_REVISION_BYTES].
+  /// available. A scan stops before a revision larger than [HistorySlice#MAX_REVISION_BYTES].
   HistorySlice readSlice(long fromRevision, int maxRows, long maxBytes) {
-    List<ChangeSet> changeSets = new ArrayList<>();
-    List<Change> currentChanges = new ArrayList<>();
-    long currentBytes = 0;
     long revision = fromRevision;
-    long rows = 0;
-    long bytes = 0;
+    long revisionBytes = 0;
+    long skippedCost = 0;
+    long attemptCost = FIRST_ATTEMPT_COST;
     try (HistoryIterator iterator = history.scan(fromRevision, currentRevision)) {
       for (HistoryEntry entry = iterator.next(); entry != null; entry = iterator.next()) {
         if (entry.mainRevision() != revision) {
-          addChangeSet(changeSets, revision, currentChanges);
-          currentChanges = new ArrayList<>();
-          currentBytes = 0;
           revision = entry.mainRevision();
-          if (!changeSets.isEmpty() && (rows >= maxRows || bytes >= maxBytes)) {
-            return new HistorySlice(changeSets, revision);
+          revisionBytes = 0;
+          if (!matches.isEmpty() && (matches.size() >= maxRows || matchedBytes >= maxBytes)) {
+            return sliceBefore(revision);
+          }
+          if (skippedCost >= attemptCost) {
+            attemptCost = 4 * skippedCost;
+            long bytes = Math.min(maxBytes - matchedBytes, HistorySlice.MAX_REVISION_BYTES);
+            if (findRest(revision, new Budget(skippedCost / 2, maxRows - matches.size(), bytes))) {
+              break;
+            }
+          }
+          if (skippedCost >= MAX_SKIPPED_COST) {
+            return sliceBefore(revision);
           }
         }
-        long cost = entry.loadedBytes();
-        currentBytes += cost;
-        if (currentBytes > HistorySlice.MAX_REVISION_BYTES) {
-          return new HistorySlice(changeSets, revision);
+        revisionBytes += entry.loadedBytes();
+        if (revisionBytes > HistorySlice.MAX_REVISION_BYTES) {
+          return sliceBefore(revision);
         }
-        currentChanges.add(toChange(view, history, entry));
-        rows++;
-        bytes += cost;
+        if (keys.contains(UnsafeByteOperations.unsafeWrap(entry.key()))) {
+          matches.add(entry);
+          matchedBytes += entry.loadedBytes();
+        } else {
+          skippedCost += ChangeFinder.stepCost(entry.key(), entry.newRecord());
+        }
       }
     }
-    addChangeSet(changeSets, revision, currentChanges);
-    return new HistorySlice(changeSets, Math.max(fromRevision, currentRevision + 1));
+    return sliceBefore(Math.max(fromRevision, currentRevision + 1));
   }
 
-  private static void addChangeSet(
-      List<ChangeSet> changeSets, long revision, List<Change> changes) {
-    if (!changes.isEmpty()) {
+  /// Tries to add all changes from `revision` on, and returns whether it has. That revision follows
+  /// the first of the slice, so it is above the compacted one.
+  private boolean findRest(long revision, Budget budget) {
+    if (matches.size() > budget.cost() / QUIET_DIVISOR) {
+      return false;
+    }
+    Optional<List<HistoryEntry>> rest =
+        new ChangeFinder(view, revision, currentRevision, budget).find(keys);
+    rest.ifPresent(matches::addAll);
+    return rest.isPresent();
+  }
+
+  private HistorySlice sliceBefore(long nextRevision) {
+    List<ChangeSet> changeSets = new ArrayList<>();
+    int index = 0;
+    while (index < matches.size() && matches.get(index).mainRevision() < nextRevision) {
+      long revision = matches.get(index).mainRevision();
+      List<Change> changes = new ArrayList<>();
+      for (; index < matches.size() && matches.get(index).mainRevision() == revision; index++) {
+        changes.add(toChange(view, history, matches.get(index)));
+      }
       changeSets.add(new ChangeSet(revision, changes));
     }
+    return new HistorySlice(changeSets, nextRevision);
   }
 
   /// Converts an entry to a change, including the previous key-value.

@@ -2,11 +2,10 @@ package io.kvorum.mvcc;
 
 import java.util.List;
 
-/// A batch of consecutive, complete revisions read from history.
+/// The changes of some keys in consecutive revisions. Revisions without any are left out.
 ///
-/// @param nextRevision the first unread revision, where the next slice starts. If the slice is
-///   empty and this is at or below the current revision, that revision is too large for a slice;
-///   see [RevisionCursor]
+/// @param nextRevision the first unread revision, where the next slice starts. If this one started
+///   there too, and it is not in the future, it is too large for a slice; see [RevisionCursor]
 public record HistorySlice(List<ChangeSet> changes, long nextRevision) {
   /// The maximum size of a revision in a slice, counting keys, values and a fixed overhead per
   /// change.

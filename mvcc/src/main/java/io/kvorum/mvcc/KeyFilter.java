@@ -11,8 +11,12 @@ final class KeyFilter {
   private final BitSet bits = new BitSet(BITS);
   private final CRC32C hash = new CRC32C();
 
-  void add(byte[] key) {
-    bits.set(bitOf(key));
+  /// Adds a key, and returns whether it is certain to be new.
+  boolean add(byte[] key) {
+    int bit = bitOf(key);
+    boolean isNew = !bits.get(bit);
+    bits.set(bit);
+    return isNew;
   }
 
   boolean mightContain(byte[] key) {

@@ -180,6 +180,12 @@ final class KeyWriter {
   /// §11.6).
   void restore(StoredKeyValue kv) {
     byte[] key = kv.key().toByteArray();
+    installRestored(key, recordRestoredPut(key, kv));
+  }
+
+  /// The first half of [#restore], which must follow the order of the changes: stores the value and
+  /// the event, and returns the record for [#installRestored].
+  StoredRecord recordRestoredPut(byte[] key, StoredKeyValue kv) {
     long modRevision = kv.modRevision();
     int subRevision = modRevision == counters.compactedRevision ? restoredEvents++ : 0;
     Generation generation =
@@ -193,23 +199,46 @@ final class KeyWriter {
     if (modRevision == counters.compactedRevision) {
       appendHistory(key, newRecord, null);
     }
-    putLiveRecord(key, newRecord, latestRecords.get(key));
+    return newRecord;
   }
 
   /// Restores a delete that the source store performed at `revision`, at or below the compacted
   /// revision. Older versions of the key may already have been restored.
   void restoreDelete(ByteString userKey, long revision) {
     byte[] key = userKey.toByteArray();
-    evict(key, revision);
-    if (revision == counters.compactedRevision) {
-      StoredRecord tombstone =
-          RecordEncoder.forRevision(revision, restoredEvents++, counters.compactedRevision)
-              .encodeDelete(null);
+    installRestored(key, recordRestoredDelete(key, revision));
+  }
+
+  /// Like [#recordRestoredPut], for [#restoreDelete].
+  StoredRecord recordRestoredDelete(byte[] key, long revision) {
+    boolean isRetained = revision == counters.compactedRevision;
+    StoredRecord tombstone =
+        RecordEncoder.forRevision(
+                revision, isRetained ? restoredEvents++ : 0, counters.compactedRevision)
+            .encodeDelete(null);
+    if (isRetained) {
       appendHistory(key, tombstone, null);
-      rows.put(ColumnFamily.DELETED, key, tombstone.bytes());
       counters.lastDeleteRevision = revision;
-      updateLatest(key, tombstone, 0);
     }
+    return tombstone;
+  }
+
+  /// Makes a restored record the key's latest. Only the records of one key must come in order.
+  void installRestored(byte[] key, StoredRecord record) {
+    if (record.isLive()) {
+      putLiveRecord(key, record, latestRecords.get(key));
+      return;
+    }
+    evict(key, record.modRevision());
+    if (record.modRevision() == counters.compactedRevision) {
+      rows.put(ColumnFamily.DELETED, key, record.bytes());
+      updateLatest(key, record, 0);
+    }
+  }
+
+  /// Like [#installRestored], for a live record whose key is known to have no earlier one.
+  void installFirstRestored(byte[] key, StoredRecord record) {
+    putLiveRecord(key, record, LatestRecord.NONE);
   }
 
   /// Takes a key's tombstone out of the clients' way if it is below the compacted revision, and

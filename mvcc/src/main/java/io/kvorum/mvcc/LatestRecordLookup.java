@@ -24,7 +24,7 @@ final class LatestRecordLookup {
   /// @param record a live record, a tombstone, or `null` if the key never existed or its tombstone
   ///   was purged
   record LatestRecord(@Nullable StoredRecord record, long hash) {
-    private static final LatestRecord NONE = new LatestRecord(null, 0);
+    static final LatestRecord NONE = new LatestRecord(null, 0);
 
     /// Returns the record if the key is live, otherwise `null`.
     @Nullable StoredRecord liveRecord() {
@@ -67,12 +67,11 @@ final class LatestRecordLookup {
     return value == null ? null : StoredRecord.parse(value);
   }
 
-  /// Caches a newly written record.
+  /// Caches a newly written record. A bulk load writes most keys only once, and skips their first.
   void update(byte[] key, StoredRecord record, long recordHash) {
-    if (writtenKeys != null) {
-      writtenKeys.add(key);
+    if (writtenKeys == null || !writtenKeys.add(key)) {
+      cache.add(key, record, recordHash);
     }
-    cache.add(key, record, recordHash);
   }
 
   void invalidate(byte[] key) {

@@ -283,6 +283,11 @@ public final class MvccStore implements AutoCloseable {
                 .toList());
   }
 
+  /// Returns the number of keys attached to a lease in the published state, up to `limit`.
+  public int countAttachedKeys(long leaseId, int limit) {
+    return withPinnedState(pinned -> LeaseTable.countAttachedKeys(pinned.view(), leaseId, limit));
+  }
+
   /// Returns a replicated metadata value from the published state.
   public Optional<ByteString> meta(String name) {
     return withPinnedState(pinnedState -> wrap(MetaTable.get(pinnedState.view(), name)));

@@ -17,6 +17,7 @@ final class PinnedState {
   private final SnapshotView view;
   private final BlockCounts counts;
   private final RecordCache cache;
+  private final PastCounts pastCounts;
   private final DecodedAuth auth;
   private final long metadataHash;
   private final boolean isRebasing;
@@ -27,6 +28,7 @@ final class PinnedState {
       SnapshotView view,
       BlockCounts counts,
       RecordCache cache,
+      PastCounts pastCounts,
       DecodedAuth auth,
       long metadataHash,
       boolean isRebasing) {
@@ -34,6 +36,7 @@ final class PinnedState {
     this.view = view;
     this.counts = counts;
     this.cache = cache;
+    this.pastCounts = pastCounts;
     this.auth = auth;
     this.metadataHash = metadataHash;
     this.isRebasing = isRebasing;
@@ -109,6 +112,10 @@ final class PinnedState {
 
   HistoricalKeySpace historicalKeys(Revision end, CurrentKeySpace currentKeys) {
     return new HistoricalKeySpace(
-        currentKeys, end, Revision.endOf(state.currentRevision()), state.lastDeleteRevision());
+        currentKeys,
+        end,
+        Revision.endOf(state.currentRevision()),
+        state.lastDeleteRevision(),
+        pastCounts);
   }
 }

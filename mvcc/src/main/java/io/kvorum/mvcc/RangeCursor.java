@@ -2,6 +2,7 @@ package io.kvorum.mvcc;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.common.Invariant;
+import io.kvorum.mvcc.rocks.ReadLimit;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import io.kvorum.mvcc.rocks.ValueTable;
 import java.util.ArrayList;
@@ -62,15 +63,14 @@ public final class RangeCursor {
   }
 
   /// Returns the next chunk, stopping at `maxRows` keys or once `maxBytes` is reached. The chunk is
-  /// empty only if the cursor is exhausted.
+  /// empty only if the cursor is exhausted. If it exceeds a [ReadLimit], it can be read again.
   public List<StoredKeyValue> next(int maxRows, long maxBytes) {
     return next(maxRows, maxBytes, query.projection() == Projection.FULL, this::project);
   }
 
-  /// Makes the next chunk start at `key`, which an earlier one has returned. The query must have no
-  /// limit.
+  /// Makes the next chunk start at `key`, and lifts the limit.
   public void rewindTo(ByteString key) {
-    Invariant.check(query.limit() <= 0, "cannot rewind a cursor with limit %d", query.limit());
+    remainingKeys = Long.MAX_VALUE;
     remainingRange = new KeyRange(key, query.range().end());
     exhausted = false;
   }
@@ -124,8 +124,24 @@ public final class RangeCursor {
       return List.of();
     }
     CachePolicy cachePolicy = bytesRead < MAX_CACHED_BYTES ? CachePolicy.FILL : CachePolicy.NO_FILL;
-    return source.withKeySpace(
-        cachePolicy, keys -> mapper.apply(keys, readChunk(keys, maxRows, maxBytes, loadsValues)));
+    KeyRange rangeBefore = remainingRange;
+    long keysBefore = remainingKeys;
+    try {
+      List<T> chunk =
+          source.withKeySpace(
+              cachePolicy,
+              keys -> mapper.apply(keys, readChunk(keys, maxRows, maxBytes, loadsValues)));
+      if (exhausted) {
+        remainingRange = query.range(); // drops the last key, which can be large
+      }
+      return chunk;
+    } catch (ReadLimit.ExceededException e) {
+      remainingRange = rangeBefore;
+      remainingKeys = keysBefore;
+      exhausted = false;
+      truncated = false;
+      throw e;
+    }
   }
 
   /// A large value counts toward `maxBytes` only if it will be loaded, because each chunk costs a

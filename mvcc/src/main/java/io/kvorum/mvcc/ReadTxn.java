@@ -236,18 +236,18 @@ public final class ReadTxn implements AutoCloseable {
         });
   }
 
-  /// Reads whole revisions starting at `fromRevision`, up to `maxRows` rows and about `maxBytes`
-  /// bytes, but at least one revision. The slice is empty past the current revision, or if the next
-  /// revision is too large for a slice. Throws [RevisionOutOfRangeException] if `fromRevision` is
-  /// below the compacted revision; events *at* the compacted revision are retained.
-  public HistorySlice history(long fromRevision, int maxRows, long maxBytes) {
+  /// Reads the changes of `keys` in whole revisions starting at `fromRevision`, up to `maxRows`
+  /// changes and about `maxBytes` bytes. It covers at least one revision, unless the first is in
+  /// the future, or too large for a slice. Throws [RevisionOutOfRangeException] if `fromRevision`
+  /// is below the compacted revision; events *at* the compacted revision are retained.
+  public HistorySlice history(RangeSet keys, long fromRevision, int maxRows, long maxBytes) {
     checkOpen();
     checkNotCompacted(fromRevision);
     HistorySlice slice =
         readChecked(
             fromRevision,
             () ->
-                new HistoryReader(pinnedState.view(), currentRevision())
+                new HistoryReader(view(), currentRevision(), keys)
                     .readSlice(fromRevision, maxRows, maxBytes));
     checkNotCompacted(fromRevision);
     return slice;

@@ -8,6 +8,7 @@ import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.KeyLayout;
 import io.kvorum.mvcc.rocks.RowCursor;
 import io.kvorum.mvcc.rocks.StateRecord;
+import io.kvorum.mvcc.rocks.StorageEngine;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,11 +20,14 @@ final class TombstonePurger {
   private static final byte[] MIN_KEY = {};
 
   private final MaintenanceThread thread;
+  private final Runnable flush;
+  private long unflushedRows;
   private long purgedRevision;
   private long retiredPurgeRevision; // the retained revision at the last scan of retired tombstones
 
-  TombstonePurger(MaintenanceThread thread) {
+  TombstonePurger(MaintenanceThread thread, Runnable flush) {
     this.thread = thread;
+    this.flush = flush;
   }
 
   /// Forgets what has been purged, because the database has been replaced.
@@ -84,9 +88,14 @@ final class TombstonePurger {
       Runnable done) {
     List<byte[]> purgeableKeys = findPurgeableKeys(table, from, revision);
     if (purgeableKeys.isEmpty()) {
+      if (unflushedRows >= StorageEngine.MANY_TOMBSTONES) {
+        unflushedRows = 0;
+        flush.run(); // a quiet store would keep them in its memtable
+      }
       done.run();
       return;
     }
+    unflushedRows += purgeableKeys.size();
     Task task = Task.forTombstones(purgeableKeys);
     byte[] next = KeyLayout.successor(purgeableKeys.getLast());
     thread.runAfterApplying(task, future, () -> purgeFrom(table, next, revision, future, done));

@@ -259,7 +259,7 @@ class CheckpointInstallTest {
         assertThat(values).hasSize(2);
         assertThat(values.getFirst()).isEqualTo(values.getLast());
         try {
-          var _ = txn.history(txn.currentRevision(), 10, 1000);
+          var _ = txn.history(RangeSet.ALL, txn.currentRevision(), 10, 1000);
           var _ = txn.hashKv(0);
         } catch (RevisionOutOfRangeException _) {
           // the installed state was compacted

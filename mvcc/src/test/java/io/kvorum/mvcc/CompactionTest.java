@@ -170,7 +170,8 @@ class CompactionTest {
     try (ReadTxn txn = store.store().read()) {
       HistoricalKeySpace past =
           txn.pinnedState().historicalKeys(Revision.endOf(10), CachePolicy.FILL);
-      HistoryReader events = new HistoryReader(txn.pinnedState().view(), txn.currentRevision());
+      HistoryReader events =
+          new HistoryReader(txn.pinnedState().view(), txn.currentRevision(), RangeSet.ALL);
       store.put("b", "later");
       store.compact(store.store().currentRevision());
       store.compactPhysically();

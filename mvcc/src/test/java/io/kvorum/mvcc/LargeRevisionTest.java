@@ -60,12 +60,12 @@ class LargeRevisionTest {
     put(1);
 
     try (ReadTxn read = store.read()) {
-      assertThat(read.history(revision - 1, 100, 100 * MIB))
+      assertThat(read.history(RangeSet.ALL, revision - 1, 100, 100 * MIB))
           .extracting(slice -> slice.changes().size(), HistorySlice::nextRevision)
           .containsExactly(1, revision);
-      assertThat(read.history(revision, 100, 100 * MIB))
+      assertThat(read.history(RangeSet.ALL, revision, 100, 100 * MIB))
           .isEqualTo(new HistorySlice(List.of(), revision));
-      assertThat(read.history(revision + 1, 100, 100 * MIB).changes()).hasSize(1);
+      assertThat(read.history(RangeSet.ALL, revision + 1, 100, 100 * MIB).changes()).hasSize(1);
     }
   }
 

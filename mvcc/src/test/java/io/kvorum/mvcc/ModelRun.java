@@ -17,6 +17,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /// Compares a real store with the naive model for one seed.
 final class ModelRun implements AutoCloseable {
@@ -294,7 +295,7 @@ final class ModelRun implements AutoCloseable {
       assertThat(resultOf(txn, query, compacted - 1))
           .isEqualTo(RevisionOutOfRangeException.Kind.COMPACTED);
       try {
-        txn.history(compacted - 1, 10, 1000);
+        txn.history(RangeSet.ALL, compacted - 1, 10, 1000);
         throw new AssertionError("history below the compacted revision");
       } catch (RevisionOutOfRangeException refused) {
         assertThat(refused.kind()).isEqualTo(RevisionOutOfRangeException.Kind.COMPACTED);
@@ -322,11 +323,20 @@ final class ModelRun implements AutoCloseable {
   }
 
   private void checkHistory(ReadTxn txn, long from) {
-    List<ChangeSet> expected = model.eventsFrom(from);
+    checkHistory(txn, from, List.of(KeyRange.all()));
+    checkHistory(
+        txn,
+        from,
+        Stream.generate(() -> script.range(random)).limit(random.nextInt(1, 4)).toList());
+  }
+
+  private void checkHistory(ReadTxn txn, long from, List<KeyRange> ranges) {
+    List<ChangeSet> expected = NaiveStore.only(ranges, model.eventsFrom(from));
     List<ChangeSet> actual = new ArrayList<>();
     long next = from;
     while (next <= txn.currentRevision()) {
-      HistorySlice slice = txn.history(next, random.nextInt(1, 40), random.nextInt(1, 5000));
+      HistorySlice slice =
+          txn.history(RangeSet.of(ranges), next, random.nextInt(1, 40), random.nextInt(1, 5000));
       assertThat(slice.nextRevision()).isGreaterThan(next);
       actual.addAll(slice.changes());
       next = slice.nextRevision();
@@ -365,7 +375,8 @@ final class ModelRun implements AutoCloseable {
       assertThat(revision).isLessThan(model.compacted());
     }
     HistoryReader reader =
-        new HistoryReader(pin.txn().pinnedState().view(), pin.txn().currentRevision());
+        new HistoryReader(
+            pin.txn().pinnedState().view(), pin.txn().currentRevision(), RangeSet.ALL);
     try {
       HistorySlice slice =
           pin.txn().readChecked(revision, () -> reader.readSlice(revision, 1 << 20, 1 << 20));

@@ -386,4 +386,19 @@ final class NaiveStore {
     mixed = (mixed ^ mixed >>> 27) * 0x94d049bb133111ebL;
     return mixed ^ mixed >>> 31;
   }
+
+  /// Returns the changes of the keys in any of the ranges.
+  static List<ChangeSet> only(List<KeyRange> ranges, List<ChangeSet> revisions) {
+    return revisions.stream()
+        .map(
+            revision ->
+                new ChangeSet(
+                    revision.revision(),
+                    revision.changes().stream()
+                        .filter(
+                            it -> ranges.stream().anyMatch(r -> r.contains(it.keyValue().key())))
+                        .toList()))
+        .filter(revision -> !revision.changes().isEmpty())
+        .toList();
+  }
 }

@@ -33,7 +33,16 @@ class RestoredStoreIT {
         model.apply(script.entry(i));
       }
       Path restored = directory.resolve("seed-" + seed);
-      load(restored, model.compacted(), load -> restore(model, load));
+      boolean sortsKeys = seed % 2 == 0;
+      load(
+          restored,
+          model.compacted(),
+          load -> {
+            if (sortsKeys) {
+              load.sortKeysIn(restored.resolve("sort"));
+            }
+            restore(model, load);
+          });
       try (TestStore store = TestStore.in(restored, OPTIONS)) {
         assertMatchesModel(model, store, seed);
         for (int i = ENTRIES + 1; i <= 2 * ENTRIES; i++) {
@@ -48,8 +57,8 @@ class RestoredStoreIT {
 
   /// Loads a store in many small batches.
   private static void load(Path directory, long compacted, Consumer<BulkLoader> content) {
-    try (MvccStore store = MvccStore.open(directory, OPTIONS)) {
-      BulkLoader load = new BulkLoader(store, compacted);
+    try (MvccStore store = MvccStore.open(directory, OPTIONS);
+        BulkLoader load = new BulkLoader(store, compacted)) {
       content.accept(load);
       load.finish();
     }

@@ -84,7 +84,7 @@ final class TestStore implements AutoCloseable {
 
   HistorySlice history(long from) {
     try (ReadTxn txn = store.read()) {
-      return txn.history(from, Integer.MAX_VALUE, Long.MAX_VALUE);
+      return txn.history(RangeSet.ALL, from, Integer.MAX_VALUE, Long.MAX_VALUE);
     }
   }
 

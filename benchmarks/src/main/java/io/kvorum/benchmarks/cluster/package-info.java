@@ -1,4 +1,4 @@
-/// Measures backups, restores, and a member with a large store.
+/// Operations on the members of a benchmark.
 @NullMarked
 package io.kvorum.benchmarks.cluster;
 

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import io.kvorum.benchmarks.RunInfo;
+import io.kvorum.benchmarks.size.SizeSuite;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.ServerKind;
@@ -70,6 +71,9 @@ public final class Compare implements Callable<Integer> {
   @Option(names = "--nodes", description = "in the suite nodes, try only this node count")
   private @Nullable Integer nodes;
 
+  @Option(names = "--scale", description = "in the suite size, multiply all sizes by this factor")
+  private @Nullable Double scale;
+
   @Option(names = "--results", description = "output directory (benchmarks/results)")
   private @Nullable Path results;
 
@@ -89,7 +93,8 @@ public final class Compare implements Callable<Integer> {
     COLD(1, 5, 5, 20),
     TLS(1, 5, 5, 20),
     NEIGHBORS(1, 2, 3, 1),
-    VALUES(1, 3, 5, 15);
+    VALUES(1, 3, 5, 15),
+    SIZE(0, 0, 0, 0); // has a schedule of its own
 
     private final int members;
     private final int rounds;
@@ -133,6 +138,12 @@ public final class Compare implements Callable<Integer> {
         RunInfo.summary()
             + ", "
             + RunInfo.readFirstLine(ServerKind.ETCD.command().getFirst(), "--version");
+    Path output = requireNonNullElse(results, RunInfo.root().resolve("benchmarks/results"));
+    if (suite == Suite.SIZE) {
+      new SizeSuite(requireNonNullElse(scale, 1.0), nameFilter)
+          .run(output, "# `%s`\n\n%s.".formatted(command(), runInfo));
+      return 0;
+    }
     Comparison comparison = new Comparison();
     Path directory = Files.createTempDirectory("compare");
     System.out.println("data directory: " + directory);
@@ -148,9 +159,7 @@ public final class Compare implements Callable<Integer> {
     Directories.delete(directory); // retained for debugging after a failure
     ComparisonReport report = new ComparisonReport(comparison, command(), runInfo);
     report.print(System.out);
-    report.write(
-        results == null ? RunInfo.root().resolve("benchmarks/results") : results,
-        "compare-" + suite);
+    report.write(output, "compare-" + suite);
     return 0;
   }
 
@@ -166,6 +175,7 @@ public final class Compare implements Callable<Integer> {
       case COLD -> Stage.coldStart();
       case NEIGHBORS -> Stage.noisyNeighbors();
       case VALUES -> Stage.valueSizes();
+      case SIZE -> throw new IllegalStateException("the suite size has no stages");
       case TLS -> {
         CertificateFiles files =
             new TestCertificateAuthority("compare")
@@ -184,6 +194,7 @@ public final class Compare implements Callable<Integer> {
         + option("--seconds", seconds)
         + option("--warm-up", warmUpSeconds)
         + option("--nodes", nodes)
+        + option("--scale", scale)
         + option("--only", nameFilter.pattern().isEmpty() ? null : "'" + nameFilter + "'");
   }
 

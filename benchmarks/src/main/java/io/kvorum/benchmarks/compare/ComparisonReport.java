@@ -1,5 +1,6 @@
 package io.kvorum.benchmarks.compare;
 
+import io.kvorum.benchmarks.Figures;
 import io.kvorum.e2e.ServerKind;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -75,8 +76,8 @@ final class ComparisonReport {
         .formatted(
             benchmarkCase.name(),
             metric.label,
-            format(comparison.summary(benchmarkCase, ServerKind.ETCD, metric)),
-            format(comparison.summary(benchmarkCase, ServerKind.KVORUM, metric)),
+            Figures.format(comparison.summary(benchmarkCase, ServerKind.ETCD, metric)),
+            Figures.format(comparison.summary(benchmarkCase, ServerKind.KVORUM, metric)),
             Double.isFinite(ratio) ? String.format(Locale.ROOT, "**%.2f**", ratio) : "");
   }
 
@@ -91,7 +92,7 @@ final class ComparisonReport {
 
   private String summaries(BenchmarkCase benchmarkCase, ServerKind server) {
     return metrics().stream()
-        .map(metric -> format(comparison.summary(benchmarkCase, server, metric)))
+        .map(metric -> Figures.format(comparison.summary(benchmarkCase, server, metric)))
         .collect(Collectors.joining(" | "));
   }
 
@@ -125,26 +126,7 @@ final class ComparisonReport {
   static String format(Map<BenchmarkMetric, Double> metrics) {
     return new TreeMap<>(metrics)
         .entrySet().stream()
-            .map(metric -> format(metric.getValue()) + " " + metric.getKey().label)
+            .map(metric -> Figures.format(metric.getValue()) + " " + metric.getKey().label)
             .collect(Collectors.joining(", "));
-  }
-
-  /// Formats a number with three significant digits, or its whole integer part if that is longer.
-  /// NaN yields an empty string, and the infinite latency of failed requests yields "fails".
-  private static String format(double value) {
-    if (Double.isNaN(value)) {
-      return "";
-    }
-    if (Double.isInfinite(value)) {
-      return "fails";
-    }
-    if (value == 0) {
-      return "0";
-    }
-    double magnitude = Math.abs(value);
-    return String.format(
-        Locale.ROOT,
-        magnitude >= 100 ? "%,.0f" : magnitude >= 10 ? "%.1f" : magnitude >= 1 ? "%.2f" : "%.3f",
-        value);
   }
 }

@@ -18,7 +18,7 @@ import java.util.Map;
 /// after it.
 final class OverloadCase implements BenchmarkCase {
   /// So many objects that none is updated again while its previous update is in flight.
-  static final Shape SHAPE = new Shape(25_000, 8_000, Shape.small(1).getsPerNode());
+  static final Shape SHAPE = Shape.small(25_000).withPods(8_000);
 
   /// After a light load alone, a JVM goes on getting faster, and twice its rate is no overload. The
   /// pauses between bursts leave CPU time to its compiler.

@@ -1,5 +1,5 @@
-/// Emulates the network and the disks of a real deployment on one machine, alike for etcd and
-/// Kvorum. The program in `e2e/links` does the work.
+/// Emulates the network, the disks and the memory of a real deployment on one machine, alike for
+/// etcd and Kvorum. The program in `e2e/links` adds the delays.
 @NullMarked
 package io.kvorum.benchmarks.emulation;
 

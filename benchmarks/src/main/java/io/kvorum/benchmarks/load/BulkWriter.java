@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,7 @@ public final class BulkWriter {
   private final int maxInFlightPuts;
   private final Semaphore permits;
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+  private final AtomicLong writtenPuts = new AtomicLong();
 
   private long stride = 1;
 
@@ -73,7 +75,7 @@ public final class BulkWriter {
   }
 
   /// Like [#fill(BenchmarkKeys)], but skips the keys below the number `first`.
-  void fill(BenchmarkKeys keys, int first) throws IOException, InterruptedException {
+  public void fill(BenchmarkKeys keys, int first) throws IOException, InterruptedException {
     write(keys, first, keys.count(), Math.clamp(TXN_BYTES / valueSize, 1, MAX_PUTS_PER_TXN));
   }
 
@@ -109,6 +111,11 @@ public final class BulkWriter {
     } finally {
       channels.forEach(ManagedChannel::shutdownNow);
     }
+  }
+
+  /// Returns how many puts the server has acknowledged.
+  public long writtenPuts() {
+    return writtenPuts.get();
   }
 
   private void acquire(int count) throws IOException, InterruptedException {
@@ -182,6 +189,7 @@ public final class BulkWriter {
 
         @Override
         public void onCompleted() {
+          writtenPuts.addAndGet(puts);
           permits.release(puts);
         }
       };

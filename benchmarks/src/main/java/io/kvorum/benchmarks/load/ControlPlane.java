@@ -104,25 +104,33 @@ public final class ControlPlane implements AutoCloseable {
   /// The size of a Kubernetes cluster.
   ///
   /// @param getsPerNode linearizable reads of single leases, per node and second
-  public record Shape(int nodes, int pods, double getsPerNode) {
+  /// @param podUpdatesPerNode likewise
+  public record Shape(int nodes, int pods, double getsPerNode, double podUpdatesPerNode) {
     private static final double LEASE_RATE = 0.1;
     private static final double NODE_RATE = 0.0033;
     private static final double POD_RATE = 0.03;
     private static final double EVENT_RATE = 0.02;
-    private static final double WRITE_RATE = LEASE_RATE + NODE_RATE + POD_RATE + EVENT_RATE;
 
     /// A cluster with one pod per node, in which a quarter of the requests are reads.
     public static Shape small(int nodes) {
-      return new Shape(nodes, nodes, 0.05);
+      return new Shape(nodes, nodes, 0.05, POD_RATE);
     }
 
     /// A cluster with ten pods per node, whose reads are all served from the API servers' caches.
     public static Shape large(int nodes) {
-      return new Shape(nodes, 10 * nodes, 0);
+      return new Shape(nodes, 10 * nodes, 0, POD_RATE);
+    }
+
+    public Shape withPods(int count) {
+      return new Shape(nodes, count, getsPerNode, podUpdatesPerNode);
     }
 
     public double requestsPerSecond() {
-      return nodes * (WRITE_RATE + getsPerNode);
+      return nodes * (writesPerNode() + getsPerNode);
+    }
+
+    private double writesPerNode() {
+      return LEASE_RATE + NODE_RATE + podUpdatesPerNode + EVENT_RATE;
     }
 
     public BenchmarkKeys podKeys() {
@@ -267,14 +275,14 @@ public final class ControlPlane implements AutoCloseable {
   }
 
   private void sendRequest(long dueNanos) {
-    double choice = random.nextDouble(Shape.WRITE_RATE + shape.getsPerNode());
+    double choice = random.nextDouble(shape.writesPerNode() + shape.getsPerNode());
     if (choice < Shape.LEASE_RATE) {
       leases.updateNext(dueNanos);
     } else if (choice < Shape.LEASE_RATE + Shape.NODE_RATE) {
       nodes.updateNext(dueNanos);
-    } else if (choice < Shape.LEASE_RATE + Shape.NODE_RATE + Shape.POD_RATE) {
+    } else if (choice < Shape.LEASE_RATE + Shape.NODE_RATE + shape.podUpdatesPerNode()) {
       pods.updateNext(dueNanos);
-    } else if (choice < Shape.WRITE_RATE) {
+    } else if (choice < shape.writesPerNode()) {
       createEvent(dueNanos);
     } else {
       get(leases.keys.key(random.nextInt(shape.nodes())), dueNanos);

@@ -88,13 +88,22 @@ public record ProcessUsage(double cpuSeconds, long residentBytes, long peakBytes
         peakBytes + other.peakBytes);
   }
 
+  /// Returns the bytes that a process has read from block devices, rather than the page cache.
+  public static long deviceBytesRead(long pid) throws IOException {
+    return readField(Path.of("/proc", Long.toString(pid), "io"), "read_bytes:");
+  }
+
   private static long readStatus(Path procDirectory, String name) throws IOException {
-    for (String line : Files.readAllLines(procDirectory.resolve("status"))) {
+    return readField(procDirectory.resolve("status"), name);
+  }
+
+  private static long readField(Path file, String name) throws IOException {
+    for (String line : Files.readAllLines(file)) {
       if (line.startsWith(name)) {
         return Long.parseLong(line.replaceAll("\\D", ""));
       }
     }
-    throw new IOException("no " + name + " in " + procDirectory);
+    throw new IOException("no " + name + " in " + file);
   }
 
   /// Resets the peak to the current RSS.

@@ -6,11 +6,10 @@ import io.kvorum.archive.Timeline;
 import io.kvorum.backup.BackupRestore;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.NewMemberOptions;
-import io.kvorum.cli.command.RestoreProgress;
 import io.kvorum.cli.command.ScratchDirectory;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.DataDirectoryException;
-import io.kvorum.server.member.config.GoDuration;
+import io.kvorum.server.config.GoDuration;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -26,7 +25,6 @@ public final class ArchiveRestorer implements ArchiveReader.Listener {
   private final OpenArchive archive;
   private final Timeline.Plan plan;
   private final CommandContext context;
-  private final RestoreProgress progress;
   private boolean hasWarned;
 
   ArchiveRestorer(OpenArchive archive, Timeline.Point point, CommandContext context)
@@ -34,7 +32,6 @@ public final class ArchiveRestorer implements ArchiveReader.Listener {
     this.archive = archive;
     this.plan = archive.timeline().plan(point.revision(), point);
     this.context = context;
-    this.progress = new RestoreProgress(plan.bytes(), System::nanoTime, context.host().err());
   }
 
   public Timeline.Plan plan() {
@@ -43,7 +40,7 @@ public final class ArchiveRestorer implements ArchiveReader.Listener {
 
   /// Says which point has been selected, and how far that is from the time that was asked for.
   void announce(Optional<Instant> wanted) throws IOException {
-    Optional<Instant> time = archive.reader().timeOf(plan);
+    Optional<Instant> time = archive.reader().times().timeOf(plan);
     context.warn(
         "Selected the state at revision %d%s."
             .formatted(
@@ -119,7 +116,7 @@ public final class ArchiveRestorer implements ArchiveReader.Listener {
 
   @Override
   public void onProgress(long bytes) {
-    progress.accept(bytes);
+    context.progress().show("Restoring", bytes, plan.bytes());
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.kvorum.cli.archive;
 
 import io.kvorum.archive.ArchiveException;
 import io.kvorum.archive.ArchiveReader;
+import io.kvorum.archive.TimeResolver;
 import io.kvorum.archive.Timeline;
 import java.io.IOException;
 import java.time.Instant;
@@ -22,9 +23,9 @@ public record OpenArchive(
     if (time.isAfter(Instant.now())) {
       throw new ArchiveException(time + " is in the future; a time without a zone is local");
     }
-    Timeline.Point point = reader.pointAt(timeline, time);
+    Timeline.Point point = reader.times().pointAt(timeline, time);
     for (Timeline copy : copies) {
-      ArchiveReader.checkNotBackdated(copy, point.revision(), time);
+      TimeResolver.checkNotBackdated(copy, point.revision(), time);
     }
     return point;
   }

@@ -26,6 +26,7 @@ public final class CommandContext implements AutoCloseable {
   private static final Duration NO_TIMEOUT = Duration.ofDays(36_500);
 
   private final CommandHost host;
+  private final TerminalProgress progress;
   private final GlobalOptions options = new GlobalOptions();
   private final List<RpcClient> clients = new ArrayList<>();
 
@@ -37,6 +38,13 @@ public final class CommandContext implements AutoCloseable {
 
   CommandContext(CommandHost host) {
     this.host = host;
+    this.progress = new TerminalProgress(host, System::nanoTime);
+  }
+
+  /// Returns the progress bar, which is erased before anything else is printed through this
+  /// context.
+  public TerminalProgress progress() {
+    return progress;
   }
 
   public CommandHost host() {
@@ -52,6 +60,7 @@ public final class CommandContext implements AutoCloseable {
   }
 
   public Printer printer() {
+    progress.clear();
     return options.format.printer(host.out(), host.err(), options.hex);
   }
 
@@ -67,11 +76,13 @@ public final class CommandContext implements AutoCloseable {
 
   /// Prints a line to stdout, regardless of the format.
   public void println(String line) {
+    progress.clear();
     host.out().println(line);
   }
 
   /// Prints a line to stderr, after any buffered output.
   public void warn(String line) {
+    progress.clear();
     host.out().flush();
     host.err().println(line);
     if (line.contains("etcdserver: user name is empty")) {
@@ -189,6 +200,7 @@ public final class CommandContext implements AutoCloseable {
   @Override
   public void close() {
     clients.forEach(RpcClient::close);
+    progress.clear();
     host.out().flush();
   }
 }

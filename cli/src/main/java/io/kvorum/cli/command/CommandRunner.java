@@ -7,7 +7,7 @@ import io.kvorum.cli.output.Suggestions;
 import io.kvorum.cli.output.UnsupportedFormatException;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.common.ErrorMessages;
-import io.kvorum.server.member.config.GoDuration;
+import io.kvorum.server.config.GoDuration;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;

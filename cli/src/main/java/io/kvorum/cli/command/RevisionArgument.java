@@ -6,7 +6,7 @@ import io.kvorum.admin.client.AdminClient;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.admin.RevisionSelector;
 import io.kvorum.proto.admin.RevisionsRequest;
-import io.kvorum.server.member.config.GoDuration;
+import io.kvorum.server.config.GoDuration;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,7 +1,7 @@
 package io.kvorum.cli.config;
 
 import io.kvorum.cli.logging.LogConfig;
-import io.kvorum.server.member.config.SettingValues;
+import io.kvorum.server.config.SettingValues;
 import java.util.List;
 
 /// The action that the process should take, given its arguments and environment.

@@ -1,7 +1,7 @@
 package io.kvorum.cli.config;
 
-import static io.kvorum.server.member.config.Settings.ADVERTISE_CLIENT_URLS;
-import static io.kvorum.server.member.config.Settings.SELF_SIGNED_CERT_VALIDITY;
+import static io.kvorum.server.config.Settings.ADVERTISE_CLIENT_URLS;
+import static io.kvorum.server.config.Settings.SELF_SIGNED_CERT_VALIDITY;
 import static java.util.Map.entry;
 import static java.util.stream.Collectors.joining;
 
@@ -10,10 +10,10 @@ import io.kvorum.cli.config.YamlReader.Node;
 import io.kvorum.cli.config.YamlReader.Scalar;
 import io.kvorum.cli.config.YamlReader.Sequence;
 import io.kvorum.common.ErrorMessages;
-import io.kvorum.server.member.config.GoDuration;
-import io.kvorum.server.member.config.Setting;
-import io.kvorum.server.member.config.SettingValues;
-import io.kvorum.server.member.config.Settings;
+import io.kvorum.server.config.GoDuration;
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.SettingValues;
+import io.kvorum.server.config.Settings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigInteger;

@@ -1,7 +1,7 @@
 package io.kvorum.cli.config;
 
-import io.kvorum.server.member.config.Setting;
-import io.kvorum.server.member.config.Settings;
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.Settings;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;

@@ -2,8 +2,8 @@ package io.kvorum.cli.config;
 
 import static java.util.Map.entry;
 
-import io.kvorum.server.member.config.Setting;
-import io.kvorum.server.member.config.Settings;
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.Settings;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;

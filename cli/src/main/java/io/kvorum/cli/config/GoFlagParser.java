@@ -1,7 +1,7 @@
 package io.kvorum.cli.config;
 
 import io.kvorum.cli.output.Suggestions;
-import io.kvorum.server.member.config.Setting;
+import io.kvorum.server.config.Setting;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;

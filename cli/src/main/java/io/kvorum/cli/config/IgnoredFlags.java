@@ -1,8 +1,8 @@
 package io.kvorum.cli.config;
 
-import io.kvorum.server.member.config.Setting;
-import io.kvorum.server.member.config.SettingValues;
-import io.kvorum.server.member.config.Settings;
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.SettingValues;
+import io.kvorum.server.config.Settings;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -8,7 +8,7 @@ import static io.kvorum.cli.config.ProgramSettings.LOG_OUTPUTS;
 import static io.kvorum.cli.config.ProgramSettings.LOG_ROTATION_CONFIG_JSON;
 
 import io.kvorum.cli.logging.LogConfig;
-import io.kvorum.server.member.config.SettingValues;
+import io.kvorum.server.config.SettingValues;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.kvorum.cli.config;
 
-import io.kvorum.server.member.config.SettingValues;
-import io.kvorum.server.member.config.Settings;
+import io.kvorum.server.config.SettingValues;
+import io.kvorum.server.config.Settings;
 
 /// `ca-file` is an early name of `trusted-ca-file`, which etcd no longer reads. Ignoring it, like
 /// the other obsolete names, would admit clients without a certificate.

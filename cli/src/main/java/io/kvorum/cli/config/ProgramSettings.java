@@ -1,15 +1,15 @@
 package io.kvorum.cli.config;
 
-import static io.kvorum.server.member.config.Comparison.NOT_COMPARED;
-import static io.kvorum.server.member.config.SettingType.BOOL;
-import static io.kvorum.server.member.config.SettingType.LIST;
-import static io.kvorum.server.member.config.SettingType.TEXT;
+import static io.kvorum.server.config.Comparison.NOT_COMPARED;
+import static io.kvorum.server.config.SettingType.BOOL;
+import static io.kvorum.server.config.SettingType.LIST;
+import static io.kvorum.server.config.SettingType.TEXT;
 
 import io.kvorum.cli.features.Features;
-import io.kvorum.server.member.config.Setting;
-import io.kvorum.server.member.config.SettingTable;
-import io.kvorum.server.member.config.SettingType;
-import io.kvorum.server.member.config.Settings;
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.SettingTable;
+import io.kvorum.server.config.SettingType;
+import io.kvorum.server.config.Settings;
 import java.util.List;
 
 /// The settings that concern the process, and that an embedded server therefore lacks. They do not
@@ -25,7 +25,8 @@ final class ProgramSettings {
           TEXT,
           "",
           "Path to a YAML or JSON configuration file. If set, all other flags and environment"
-              + " variables are ignored, and startup fails if that would drop one that protects data.");
+              + " variables are ignored, and startup fails if that would drop one that protects"
+              + " data.");
   private static final Setting<Boolean> VERSION =
       define(MEMBER, "version", BOOL, "false", "Print the version and exit.");
   static final Setting<String> LOGGER =
@@ -59,7 +60,8 @@ final class ProgramSettings {
           OBSERVABILITY,
           "log-rotation-config-json",
           TEXT,
-          "{\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\": false, \"compress\": false}",
+          "{\"maxsize\": 100, \"maxage\": 0, \"maxbackups\": 0, \"localtime\": false, \"compress\":"
+              + " false}",
           "Log rotation settings: the maximum size in MB, and the number of days and files to"
               + " retain.");
 

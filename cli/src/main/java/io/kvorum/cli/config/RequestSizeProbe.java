@@ -1,7 +1,7 @@
 package io.kvorum.cli.config;
 
-import io.kvorum.server.member.config.ConfigException;
-import io.kvorum.server.member.config.Settings;
+import io.kvorum.server.config.ConfigException;
+import io.kvorum.server.config.Settings;
 import java.io.File;
 import java.util.List;
 import java.util.Map;

@@ -1,18 +1,18 @@
 package io.kvorum.cli.config;
 
-import static io.kvorum.server.member.config.Settings.ADVERTISE_CLIENT_URLS;
-import static io.kvorum.server.member.config.Settings.INITIAL_ADVERTISE_PEER_URLS;
-import static io.kvorum.server.member.config.Settings.LISTEN_CLIENT_URLS;
-import static io.kvorum.server.member.config.Settings.LISTEN_PEER_URLS;
-import static io.kvorum.server.member.config.Settings.NAME;
+import static io.kvorum.server.config.Settings.ADVERTISE_CLIENT_URLS;
+import static io.kvorum.server.config.Settings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.kvorum.server.config.Settings.LISTEN_CLIENT_URLS;
+import static io.kvorum.server.config.Settings.LISTEN_PEER_URLS;
+import static io.kvorum.server.config.Settings.NAME;
 
 import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.replica.membership.ListenUrl;
-import io.kvorum.server.member.config.ConfigException;
-import io.kvorum.server.member.config.Setting;
-import io.kvorum.server.member.config.SettingValues;
-import io.kvorum.server.member.config.Settings;
+import io.kvorum.server.config.ConfigException;
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.SettingValues;
+import io.kvorum.server.config.Settings;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -213,7 +213,8 @@ public final class ServerFlags {
     if (!settings.isSet(NAME)) {
       notices.add(
           Notice.warn(
-              "it isn't recommended to use default name, please set a value for --name. Note that etcd might run into issue when multiple members have the same default name",
+              "it isn't recommended to use default name, please set a value for --name. Note that"
+                  + " etcd might run into issue when multiple members have the same default name",
               Notice.field("name", settings.get(NAME))));
     }
     if (!settings.isSet(ADVERTISE_CLIENT_URLS)) {

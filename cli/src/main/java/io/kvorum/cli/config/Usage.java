@@ -1,6 +1,6 @@
 package io.kvorum.cli.config;
 
-import io.kvorum.server.member.config.Setting;
+import io.kvorum.server.config.Setting;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -67,11 +67,11 @@ final class Usage {
   /// Returns the four-line version output. Tools parse the first line.
   static String formatVersion(String etcdVersion) {
     return """
-        etcd Version: %s
-        Git SHA: %s
-        Go Version: none (Kvorum on Java %s)
-        Go OS/Arch: %s/%s
-        """
+    etcd Version: %s
+    Git SHA: %s
+    Go Version: none (Kvorum on Java %s)
+    Go OS/Arch: %s/%s
+    """
         .formatted(etcdVersion, REVISION, Runtime.version(), operatingSystem(), architecture());
   }
 

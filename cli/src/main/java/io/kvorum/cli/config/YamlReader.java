@@ -1,6 +1,6 @@
 package io.kvorum.cli.config;
 
-import io.kvorum.server.member.config.Setting;
+import io.kvorum.server.config.Setting;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.math.BigDecimal;

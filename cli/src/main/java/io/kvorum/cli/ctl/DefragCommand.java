@@ -4,7 +4,7 @@ import static io.kvorum.cli.command.Rpcs.await;
 
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.client.core.MaintenanceClient;
-import io.kvorum.server.member.config.GoDuration;
+import io.kvorum.server.config.GoDuration;
 import java.time.Duration;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;

@@ -17,7 +17,7 @@ import io.kvorum.client.core.MaintenanceClient;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.etcd.HashKVResponse;
-import io.kvorum.server.member.config.GoDuration;
+import io.kvorum.server.config.GoDuration;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

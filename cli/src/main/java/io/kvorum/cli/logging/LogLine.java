@@ -5,7 +5,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import io.kvorum.common.ErrorMessages;
-import io.kvorum.server.member.config.GoDuration;
+import io.kvorum.server.config.GoDuration;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.ZoneOffset;

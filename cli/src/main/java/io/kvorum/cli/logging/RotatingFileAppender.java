@@ -25,7 +25,7 @@ import java.util.zip.GZIPOutputStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Rotates a log file with etcd's names and retention (spec/operations.md §1.8). Logback's policies
+/// Rotates a log file with etcd's names and retention (spec/operations.md §1.3). Logback's policies
 /// cannot limit both the number and the age of backups, and would not recognize those that etcd
 /// left.
 final class RotatingFileAppender extends FileAppender<ILoggingEvent> {

@@ -1,6 +1,6 @@
 package io.kvorum.cli.server;
 
-import io.kvorum.server.member.lifecycle.FailureKind;
+import io.kvorum.server.lifecycle.FailureKind;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.IntConsumer;
 import org.slf4j.Logger;

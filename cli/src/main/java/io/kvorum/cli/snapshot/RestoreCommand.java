@@ -13,7 +13,6 @@ import io.kvorum.cli.command.BackupFiles;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.NewMemberOptions;
-import io.kvorum.cli.command.RestoreProgress;
 import io.kvorum.cli.command.ScratchDirectory;
 import io.kvorum.cli.command.UsageHints;
 import io.kvorum.cli.output.ShellWord;
@@ -139,11 +138,12 @@ final class RestoreCommand implements Callable<Integer>, UsageHints {
     }
     BackupRestore.Target target = member.target();
     DigestPolicy digest = skipHashCheck ? DigestPolicy.IGNORED : DigestPolicy.REQUIRED;
+    long fileBytes = Files.size(file);
     long revision =
         new BackupRestore(file, digest, point.revision(), bump, target)
             .run(
                 LogOptions.defaults(System::nanoTime),
-                new RestoreProgress(Files.size(file), System::nanoTime, context.host().err()),
+                bytes -> context.progress().show("Restoring", bytes, fileBytes),
                 warning -> context.warn("Warning: " + warning));
     if (revisionBump == null) {
       context.warn(
@@ -184,7 +184,10 @@ final class RestoreCommand implements Callable<Integer>, UsageHints {
     ArchiveRestorer archive = point.open(source, context);
     try (var scratch =
         ScratchDirectory.createIn(requireNonNull(file.toAbsolutePath().getParent()))) {
-      new OfflineBackup(archive.restoreInto(scratch, bumpOr(0)), Optional.empty())
+      new OfflineBackup(
+              archive.restoreInto(scratch, bumpOr(0)),
+              Optional.empty(),
+              SaveCommand.progressOf(context))
           .saveTo(file, LogOptions.defaults(System::nanoTime));
     }
     context.warn(

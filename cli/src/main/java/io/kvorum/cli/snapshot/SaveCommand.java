@@ -3,12 +3,13 @@ package io.kvorum.cli.snapshot;
 import static io.kvorum.cli.command.Rpcs.await;
 import static java.util.function.Predicate.not;
 
-import com.google.protobuf.ByteString;
+import io.kvorum.backup.ByteProgress;
 import io.kvorum.backup.OfflineBackup;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
 import io.kvorum.cli.command.ExitCode;
 import io.kvorum.client.core.MaintenanceClient;
+import io.kvorum.client.core.RpcException;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.proto.etcd.SnapshotResponse;
@@ -75,13 +76,17 @@ public final class SaveCommand implements Callable<Integer> {
     return 0;
   }
 
+  static ByteProgress progressOf(CommandContext context) {
+    return (done, total) -> context.progress().show("Saving", done, total);
+  }
+
   private void saveOffline(Path directory) {
     if (directory.toString().isEmpty()) {
       throw CommandException.badArguments("--data-dir must not be empty");
     }
     Optional<Path> wal = Optional.of(walDirectory).filter(not(String::isEmpty)).map(Path::of);
     try {
-      OfflineBackup backup = new OfflineBackup(directory, wal);
+      OfflineBackup backup = new OfflineBackup(directory, wal, progressOf(context));
       if (withoutLog) {
         context.warn(
             "The backup ends at revision %d. Unless the member was stopped gracefully, later writes may be missing."
@@ -122,18 +127,26 @@ public final class SaveCommand implements Callable<Integer> {
     try (FileChannel channel =
         PrivateFiles.open(target, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       MaintenanceClient member = context.clientWithoutDefaultTimeout().maintenance();
-      SnapshotResponse last = await(member.snapshot(chunk -> write(chunk.getBlob(), channel)));
+      progressOf(context).report(0, 0);
+      SnapshotResponse last = await(member.snapshot(message -> write(message, channel)));
       if (channel.size() % SECTOR_BYTES != SHA256_BYTES) {
         throw new IOException("the snapshot does not end with a SHA-256 checksum");
       }
       channel.force(true);
       return last.getVersion();
+    } catch (RpcException e) {
+      if (e.getCause() instanceof UncheckedIOException failure) {
+        throw new IOException("cannot write " + target, failure);
+      }
+      throw e;
     }
   }
 
-  private static void write(ByteString chunk, FileChannel channel) {
+  private void write(SnapshotResponse message, FileChannel channel) {
     try {
-      chunk.writeTo(Channels.newOutputStream(channel));
+      message.getBlob().writeTo(Channels.newOutputStream(channel));
+      long savedBytes = channel.position();
+      progressOf(context).report(savedBytes, savedBytes + message.getRemainingBytes());
     } catch (IOException e) {
       throw new UncheckedIOException(e.getMessage(), e);
     }

@@ -60,7 +60,11 @@ public record SnapshotCommand(CommandContext context) {
       @Option(names = "--timeout", hidden = true) @Nullable Duration ignoredLockTimeout)
       throws IOException {
     BackupFiles.requireRegularFile(file);
-    BackupSummary summary = BackupVerifier.verify(file, DigestPolicy.CHECKED_IF_PRESENT);
+    BackupSummary summary =
+        BackupVerifier.verify(
+            file,
+            DigestPolicy.CHECKED_IF_PRESENT,
+            (done, total) -> context.progress().show("Verifying", done, total));
     if (summary.hasRepeatedRevisions()) {
       context.warn(
           "Warning: etcd cannot restore this file, because some of its rows share a revision. It is complete: restore it with 'kvorum snapshot restore', and save a new backup from that directory.");

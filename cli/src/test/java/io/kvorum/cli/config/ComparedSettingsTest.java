@@ -2,9 +2,9 @@ package io.kvorum.cli.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.config.Setting;
-import io.kvorum.server.member.config.SettingValues;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.SettingValues;
 import java.util.List;
 import java.util.Map;
 import java.util.function.UnaryOperator;
@@ -27,7 +27,8 @@ class ComparedSettingsTest {
       String[] parts = flag.split("=", 2);
       values.set(parts[0], parts[1]);
     }
-    return values.describeCompared(MemberConfig.of(values, UnaryOperator.identity()));
+    var _ = MemberConfig.of(values, UnaryOperator.identity());
+    return values.describeCompared();
   }
 
   @ParameterizedTest

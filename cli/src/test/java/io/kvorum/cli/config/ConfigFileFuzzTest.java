@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.common.fuzz.FuzzTarget;
-import io.kvorum.server.member.config.ConfigException;
-import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.config.ConfigException;
+import io.kvorum.server.config.MemberConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

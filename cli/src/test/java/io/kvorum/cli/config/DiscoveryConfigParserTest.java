@@ -5,9 +5,9 @@ import static io.kvorum.cli.config.ParsedFlags.errorMessage;
 import static io.kvorum.cli.config.ParsedFlags.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.config.MemberConfig.Discovery.UserCredentials;
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.MemberConfig.Discovery.UserCredentials;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Tests the discovery flags (spec/operations.md §1.3, §5.3).
+/// Tests the discovery flags (spec/operations.md §5.3).
 class DiscoveryConfigParserTest {
   @Test
   void multipleBootstrapMethods_parsed_failStartup() {

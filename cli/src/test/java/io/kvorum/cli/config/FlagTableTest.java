@@ -2,9 +2,9 @@ package io.kvorum.cli.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.member.config.Setting;
-import io.kvorum.server.member.config.Setting.Policy;
-import io.kvorum.server.member.config.Settings;
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.Setting.Policy;
+import io.kvorum.server.config.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,16 +15,16 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/// Checks that the server's help and the tables in spec/operations.md §1 match [Settings].
+/// Checks that the server's help and the tables in reference/flags.md match [Settings].
 class FlagTableTest {
-  private static final Path SPEC = Path.of("..", "docs", "spec", "operations.md");
+  private static final Path PAGE = Path.of("..", "docs", "reference", "flags.md");
 
-  /// The regenerated document. If the test fails, copy it to `docs/spec`.
-  private static final Path GENERATED = Path.of("target", "operations.md");
+  /// The regenerated document. If the test fails, copy it to `docs/reference`.
+  private static final Path GENERATED = Path.of("target", "flags.md");
 
   @Test
-  void specTables_comparedWithFlags_match() throws IOException {
-    String page = Files.readString(SPEC);
+  void referenceTables_comparedWithFlags_match() throws IOException {
+    String page = Files.readString(PAGE);
     String generated = page;
 
     for (var section :
@@ -39,7 +39,7 @@ class FlagTableTest {
       Files.writeString(GENERATED, generated);
     }
     assertThat(page.lines())
-        .as("copy cli/%s to docs/spec", GENERATED)
+        .as("copy cli/%s to docs/reference", GENERATED)
         .containsExactlyElementsOf(generated.lines().toList());
   }
 
@@ -47,9 +47,7 @@ class FlagTableTest {
   private static String withTable(String page, String section, List<Setting<?>> flags) {
     Matcher table =
         Pattern.compile(
-                "(### [0-9.]+ "
-                    + Pattern.quote(section)
-                    + "\n[^#]*?\n(?:\\|---){4}\\|\n)(?:\\|.*\n)*")
+                "(## " + Pattern.quote(section) + "\n[^#]*?\n(?:\\|---){4}\\|\n)(?:\\|.*\n)*")
             .matcher(page);
     assertThat(table.find()).as("a table in the section %s", section).isTrue();
     return page.substring(0, table.end(1)) + rows(flags) + page.substring(table.end());

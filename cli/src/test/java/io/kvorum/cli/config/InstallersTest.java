@@ -4,7 +4,7 @@ import static io.kvorum.cli.config.ParsedFlags.config;
 import static io.kvorum.cli.config.ParsedFlags.parse;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.config.MemberConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;

@@ -5,8 +5,8 @@ import static io.kvorum.cli.config.ParsedFlags.parse;
 import static io.kvorum.cli.config.ParsedFlags.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.member.config.Setting;
-import io.kvorum.server.member.config.Settings;
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.Settings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

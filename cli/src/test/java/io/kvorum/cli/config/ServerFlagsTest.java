@@ -6,25 +6,26 @@ import static io.kvorum.cli.config.ParsedFlags.loggedWarnings;
 import static io.kvorum.cli.config.ParsedFlags.parse;
 import static io.kvorum.cli.config.ParsedFlags.run;
 import static io.kvorum.cli.config.ParsedFlags.warnings;
-import static io.kvorum.server.member.config.Settings.ENABLE_DISTRIBUTED_TRACING;
-import static io.kvorum.server.member.config.Settings.ETCD_VERSION;
-import static io.kvorum.server.member.config.Settings.FEATURE_GATES;
-import static io.kvorum.server.member.config.Settings.GRPC_KEEPALIVE_INTERVAL;
-import static io.kvorum.server.member.config.Settings.MAX_CONCURRENT_STREAMS;
-import static io.kvorum.server.member.config.Settings.MAX_KEY_BYTES;
-import static io.kvorum.server.member.config.Settings.MAX_TXN_OPS;
-import static io.kvorum.server.member.config.Settings.UNSAFE_NO_FSYNC;
-import static io.kvorum.server.member.config.Settings.WARNING_APPLY_DURATION;
-import static io.kvorum.server.member.config.Settings.WATCH_PROGRESS_NOTIFY_INTERVAL;
+import static io.kvorum.server.config.Settings.ENABLE_DISTRIBUTED_TRACING;
+import static io.kvorum.server.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.config.Settings.FEATURE_GATES;
+import static io.kvorum.server.config.Settings.GRPC_KEEPALIVE_INTERVAL;
+import static io.kvorum.server.config.Settings.MAX_CONCURRENT_STREAMS;
+import static io.kvorum.server.config.Settings.MAX_KEY_BYTES;
+import static io.kvorum.server.config.Settings.MAX_TXN_OPS;
+import static io.kvorum.server.config.Settings.UNSAFE_NO_FSYNC;
+import static io.kvorum.server.config.Settings.WARNING_APPLY_DURATION;
+import static io.kvorum.server.config.Settings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.replica.limits.RequestSizes;
-import io.kvorum.server.member.config.FeatureGates;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.config.MemberConfig.TokenKind;
-import io.kvorum.server.member.config.SettingValues;
-import io.kvorum.server.member.config.Settings;
+import io.kvorum.server.config.AutoCompaction;
+import io.kvorum.server.config.FeatureGates;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.SettingValues;
+import io.kvorum.server.config.Settings;
+import io.kvorum.server.config.TokenKind;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,7 +40,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Tests flag and environment variable parsing (spec/operations.md §1.1–§1.6, §5.15).
+/// Tests flag and environment variable parsing (spec/operations.md §1.1, §5.15).
 class ServerFlagsTest {
   @Test
   void requestSizeTooLargeForTheHeap_parsed_isLoweredWithWarning() {
@@ -106,7 +107,7 @@ class ServerFlagsTest {
     assertThat(config.get(GRPC_KEEPALIVE_INTERVAL)).isEqualTo(Duration.ofHours(2));
     assertThat(config.requestTimeout()).isEqualTo(Duration.ofSeconds(7));
     assertThat(config.quotaBytes()).isEqualTo(OptionalLong.of(2_147_483_648L));
-    assertThat(config.compaction()).isEqualTo(new MemberConfig.AutoCompaction.Off());
+    assertThat(config.compaction()).isEqualTo(new AutoCompaction.Off());
     assertThat(config.requestSizes().requestBytes()).isEqualTo(1_572_864);
     assertThat(config.get(MAX_TXN_OPS)).isEqualTo(128);
     assertThat(config.get(MAX_KEY_BYTES)).isEqualTo(32_768);
@@ -329,7 +330,7 @@ class ServerFlagsTest {
         "--max-key-bytes=0|--max-key-bytes must be >0 (set to 0)",
         "--max-request-bytes=0|--max-request-bytes must be >0 (set to 0)",
         "--compact-hash-check-time=0s|--compact-hash-check-time must be >0 (set to 0s)",
-        "--archive-base-interval=0|--archive-base-interval must be >0 (set to 0)",
+        "--archive-base-interval=-1s|--archive-base-interval must not be negative (set to -1s)",
         "--archive-keep=0|--archive-keep must be >0 (set to 0)",
         "--feature-gates=NoSuch=true|unrecognized feature gate: NoSuch",
         "--feature-gates=LeaseCheckpointPersist=true"
@@ -554,6 +555,11 @@ class ServerFlagsTest {
   @CsvSource({"0, 2147483648", "1048576, 1048576", "9000000000, 9000000000"})
   void quota_parsed_setsEffectiveQuota(String flag, long expected) {
     assertThat(config("--quota-backend-bytes=" + flag).quotaBytes()).hasValue(expected);
+  }
+
+  @Test
+  void quotaOf32GiB_parsed_logsNoWarning() {
+    assertThat(loggedWarnings("--quota-backend-bytes=" + (32L << 30))).isEqualTo(loggedWarnings());
   }
 
   @Test

@@ -209,6 +209,16 @@ class CtlExitCodeTest {
   }
 
   @Test
+  void terminal_snapshotFails_erasesTheProgressBar(@TempDir Path directory) {
+    ctl.server.respond(MaintenanceGrpc.getSnapshotMethod(), "blob: 'truncated'");
+
+    CtlFixture.CtlResult result =
+        ctl.onTerminal().run("snapshot save '" + directory.resolve("backup.db") + "'");
+
+    assertThat(result.stdout().toStringUtf8()).startsWith("\rSaving [").endsWith(" \r");
+  }
+
+  @Test
   void snapshotWithoutChecksum_saved_leavesNoFile(@TempDir Path directory) {
     ctl.server.respond(MaintenanceGrpc.getSnapshotMethod(), "blob: 'truncated'");
 

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Tests the log output format (spec/operations.md §1.8).
+/// Tests the log output format (spec/operations.md §1.3).
 class LogLinesTest {
   private static final Logger log = LoggerFactory.getLogger(LogLinesTest.class);
 

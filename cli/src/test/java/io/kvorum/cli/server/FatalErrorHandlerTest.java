@@ -6,7 +6,7 @@ import io.kvorum.common.InvariantViolationException;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.raft.LogRolledBackException;
 import io.kvorum.replica.command.IncompatibleVersionException;
-import io.kvorum.server.member.lifecycle.FailureKind;
+import io.kvorum.server.lifecycle.FailureKind;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;

@@ -63,6 +63,7 @@ final class ArchiveChecker {
               ? timeline.endOf(1 + platform.random().nextLong(timeline.lastRevision()))
               : archive
                   .reader(ALL_KEYS)
+                  .times()
                   .pointAt(timeline, Instant.now().minusMillis(platform.nowMillis() - millis));
       NavigableMap<Long, String> keys = archive.restore(timeline, point, ALL_KEYS);
       platform.record("restored a random point", timeline.fullName() + " " + point);

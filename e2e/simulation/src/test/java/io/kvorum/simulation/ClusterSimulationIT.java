@@ -68,6 +68,13 @@ class ClusterSimulationIT {
     assertThat(lastTrace("--absence", "--seeds", IS_EXHAUSTIVE ? "30" : "3")).isNotEmpty();
   }
 
+  /// Three consecutive seeds have one obstacle each.
+  @Test
+  void followerIsAway_returnsOverASlowLinkOrWithSmallDisks_catchesUpByTheCheapestWay()
+      throws Exception {
+    assertThat(lastTrace("--catch-up", "--seeds", IS_EXHAUSTIVE ? "30" : "3")).isNotEmpty();
+  }
+
   private String lastTrace(String... arguments) throws IOException, InterruptedException {
     Path log = directory.resolve("log");
     Process runner =

@@ -34,7 +34,8 @@ final class SeedRunner {
           "--overload",
           "--round-trips",
           "--restarts",
-          "--absence");
+          "--absence",
+          "--catch-up");
   private static final List<String> OPTIONS =
       List.of("--seed", "--base", "--seeds", "--seconds", "--calls", "--findings", "--load");
 
@@ -163,6 +164,7 @@ final class SeedRunner {
           case "--round-trips" -> RoundTripSimulation.run(seed, timeline);
           case "--restarts" -> RestartSimulation.run(seed, timeline);
           case "--absence" -> AbsenceSimulation.run(seed, timeline);
+          case "--catch-up" -> CatchUpSimulation.run(seed, timeline);
           case "--promotion" ->
               SimulatedPlatform.run(
                   seed, timeline, it -> new MigrationRun(it, MigrationRun.Method.PROMOTION)::run);

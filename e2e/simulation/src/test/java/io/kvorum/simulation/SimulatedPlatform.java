@@ -12,7 +12,7 @@ import io.kvorum.cli.ctl.Ctl;
 import io.kvorum.cli.snapshot.SnapshotCommand;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.common.Threads;
-import io.kvorum.server.member.config.Settings;
+import io.kvorum.server.config.Settings;
 import io.kvorum.simulation.machine.Scheduler;
 import io.kvorum.simulation.machine.SimulatedDisk;
 import io.kvorum.simulation.machine.SimulatedHost;

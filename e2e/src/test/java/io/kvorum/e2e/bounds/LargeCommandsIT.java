@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// clients continue to work.
 ///
 /// `-Dkvorum.large.keys` sets the number of keys, and `-Dkvorum.large.rounds` adds a comparison
-/// with etcd. `docs/evidence/soak.md` has results.
+/// with etcd.
 @Tag("full")
 class LargeCommandsIT {
   private static final int KEYS = Integer.getInteger("kvorum.large.keys", 100_000);

@@ -6,7 +6,7 @@ import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.proto.election.CampaignRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.lock.LockRequest;
-import io.kvorum.server.pipeline.api.RpcTable;
+import io.kvorum.server.rpc.RpcTable;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;

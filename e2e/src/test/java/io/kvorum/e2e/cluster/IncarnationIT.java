@@ -15,7 +15,7 @@ import io.kvorum.proto.etcd.AlarmRequest;
 import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.raft.proto.Handshake;
 import io.kvorum.raft.proto.HandshakeReply;
-import io.kvorum.server.member.lifecycle.Remedies;
+import io.kvorum.server.lifecycle.Remedies;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;

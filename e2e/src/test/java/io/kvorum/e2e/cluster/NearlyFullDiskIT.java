@@ -272,7 +272,7 @@ class NearlyFullDiskIT {
 
   private static List<Path> bases(Path archive) throws IOException {
     try (Stream<Path> files = Files.walk(archive)) {
-      return files.filter(file -> file.toString().endsWith(".db")).sorted().toList();
+      return files.filter(file -> file.toString().endsWith(".db.zst")).sorted().toList();
     }
   }
 

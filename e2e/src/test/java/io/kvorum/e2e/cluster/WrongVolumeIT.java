@@ -36,7 +36,6 @@ class WrongVolumeIT {
   }
 
   @Test
-  @Tag("full")
   void membersWaitOnEmptyMountPoints_volumesMounted_serveTheirData() throws Exception {
     try (Cluster cluster = Cluster.start(directory, "--auto-replace")) {
       writeAndDetach(cluster);
@@ -122,9 +121,10 @@ class WrongVolumeIT {
       member.start("--force-bootstrap", "--archive-base-interval=1s");
       await("a rotation").until(() -> member.countLogLines("saved backup") >= 3);
 
-      List<String> status = ServerKind.snapshotCommand("status");
-      status.addAll(List.of(real.toString(), "--incarnation"));
-      assertThat(incarnation).hasFileName(Processes.run(status).strip());
+      assertThat(real).exists();
+      Processes.run(
+          ServerKind.snapshotCommand(
+              "verify", backups.toString(), "--incarnation=" + incarnation.getFileName()));
     }
   }
 

@@ -54,6 +54,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class BucketArchiveIT {
   private static final OptionalProgram AGE = OptionalProgram.onPath("age", "install age");
+  private static final OptionalProgram ZSTD = OptionalProgram.onPath("zstd", "install zstd");
   private static final OptionalProgram AGE_KEYGEN =
       OptionalProgram.onPath("age-keygen", "install age");
   private static final String ARCHIVE = "s3://" + S3Server.BUCKET + "/prod";
@@ -380,8 +381,9 @@ class BucketArchiveIT {
         "-i",
         identity.toString(),
         "-o",
-        base.toString(),
+        base + ".zst",
         objects.getFirst().toString());
+    Processes.run(ZSTD.require().toString(), "--decompress", base + ".zst");
     succeeded(snapshot("status", base));
     assertThat(objects.getLast().toString()).matches(".*\\.pb\\.zst\\.\\w{8}\\.age");
 

@@ -55,7 +55,7 @@ public final class MeterAgent implements ClassFileTransformer {
   /// what the request does, so the agent removes these methods' bodies. By class name.
   private static final Map<String, String> TIMER_METHODS =
       Map.of(
-          "io/kvorum/server/transport/net/Http2FrameRouter", "startTickTask",
+          "io/kvorum/server/transport/grpc/Http2FrameRouter", "startTickTask",
           "io/kvorum/server/health/ClusterMonitor", "tick");
 
   /// The only loop in this method of Netty's task queue is a busy wait for a producer that has
@@ -75,7 +75,11 @@ public final class MeterAgent implements ClassFileTransformer {
   private final long[][] reported = new long[LoopCounter.THREADS.length][methodNames.length];
   private final Map<String, Long> reportedCpuNanos = new HashMap<>();
 
-  private MeterAgent() {}
+  private final boolean countsNetwork;
+
+  private MeterAgent(boolean countsNetwork) {
+    this.countsNetwork = countsNetwork;
+  }
 
   /// Starts measuring, before the member does.
   ///
@@ -83,8 +87,8 @@ public final class MeterAgent implements ClassFileTransformer {
   public static void premain(String options, Instrumentation instrumentation)
       throws IOException, UnmodifiableClassException {
     String[] parts = options.split(",", -1);
-    MeterAgent agent = new MeterAgent();
-    boolean countsLoops = parts[0].equals("ITERATIONS");
+    MeterAgent agent = new MeterAgent(parts[0].equals("ITERATIONS"));
+    boolean countsLoops = parts[0].endsWith("ITERATIONS");
     if (countsLoops) {
       agent.install(instrumentation);
     }
@@ -169,6 +173,7 @@ public final class MeterAgent implements ClassFileTransformer {
     if (name == null
         || name.startsWith("io/kvorum/e2e/")
         || name.startsWith("at/favre/") // bcrypt, whose loops are slow enough already
+        || (!countsNetwork && (name.startsWith("io/netty/") || name.startsWith("io/grpc/")))
         || (loader == null && !name.startsWith("java/util/"))) {
       return null;
     }

@@ -14,15 +14,23 @@ import org.junit.jupiter.api.io.TempDir;
 /// no matter what it has stored in the member. [Sweep] explains the rule.
 @Tag("slow")
 class ProportionalWorkIT {
+  /// Each loop is counted separately, so small sizes suffice, and a failure names the method.
+  private static final Sweep.Scale SMALL = new Sweep.Scale(128, 128, 128, 20_000, 4);
+
   @TempDir Path directory;
 
-  /// Each loop is counted separately, so small sizes suffice, and a failure names the method.
+  /// Only counts that do not depend on timing: Kvorum's own loops, for one request at a time.
   @Test
+  void attackerWithFourTimesTheState_sendsSingleRequests_noOwnLoopGrowsMoreThanTwofold()
+      throws Exception {
+    assertThat(sweep(Meter.Unit.OWN_ITERATIONS, SMALL, 1, 32 << 20)).isEmpty();
+  }
+
+  @Test
+  @Tag("full")
   void attackerWithFourTimesTheState_sendsEveryRequest_noLoopGrowsMoreThanEightfold()
       throws Exception {
-    var scale = new Sweep.Scale(128, 128, 128, 20_000, 4);
-
-    assertThat(sweep(Meter.Unit.ITERATIONS, scale, 1, 32 << 20)).isEmpty();
+    assertThat(sweep(Meter.Unit.ITERATIONS, SMALL, 1, 32 << 20)).isEmpty();
   }
 
   /// A follower forwards requests to the leader, which is work for `peer` on both.
@@ -67,7 +75,8 @@ class ProportionalWorkIT {
       meter.attach(members);
       ClusterMember member = members == 1 ? cluster.leader() : cluster.followers().getFirst();
       try (Target target = new Target(member.process(), cluster.members())) {
-        return new Sweep(target, meter, scale).run();
+        Sweep sweep = new Sweep(target, meter, scale);
+        return unit == Meter.Unit.OWN_ITERATIONS ? sweep.runSingleRequests() : sweep.run();
       }
     }
   }

@@ -97,14 +97,29 @@ final class Sweep {
     return findings;
   }
 
-  private void attackStates(int factor) throws Exception {
-    target.growUsersAndRoles(factor * scale.size()); // not measured, because only root can do it
-    target.awaitAppliedEverywhere();
-    Deque<AutoCloseable> removals = new ArrayDeque<>();
-    for (AttackerState state : AttackerState.values()) {
-      int size = factor * (state.isCheap ? scale.cheapSize() : scale.size());
-      runOnce("building " + state, () -> removals.push(state.build(target, size)));
+  /// Like [#run], but measures only single requests, while the member has nothing else to do. The
+  /// work of a batch depends on how the threads happen to divide it.
+  List<String> runSingleRequests() throws Exception {
+    for (int factor : List.of(1, 4)) {
+      target.growUsersAndRoles(factor * scale.size());
+      Deque<AutoCloseable> removals = new ArrayDeque<>();
+      for (AttackerState state : AttackerState.values()) {
+        settle(() -> removals.push(state.build(target, sizeOf(state, factor))));
+        target.awaitSyncedWatchers();
+      }
+      sendRequests();
+      while (!removals.isEmpty()) {
+        settle(removals.pop()::close);
+      }
     }
+    return findings;
+  }
+
+  private int sizeOf(AttackerState state, int factor) {
+    return factor * (state.isCheap ? scale.cheapSize() : scale.size());
+  }
+
+  private void sendRequests() throws Exception {
     target.awaitFreeMemory(); // or else the requests would be rejected before they do any work
     for (Probe probe : Probes.requests()) {
       run(probe, "", Kind.REQUEST, 0);
@@ -112,6 +127,22 @@ final class Sweep {
     for (Probe probe : Probes.watchMessages()) {
       run(probe, "", Kind.REQUEST, 0);
     }
+  }
+
+  private void settle(Step step) throws Exception {
+    step.run();
+    target.attacker().flush();
+    target.awaitAppliedEverywhere();
+  }
+
+  private void attackStates(int factor) throws Exception {
+    target.growUsersAndRoles(factor * scale.size()); // not measured, because only root can do it
+    target.awaitAppliedEverywhere();
+    Deque<AutoCloseable> removals = new ArrayDeque<>();
+    for (AttackerState state : AttackerState.values()) {
+      runOnce("building " + state, () -> removals.push(state.build(target, sizeOf(state, factor))));
+    }
+    sendRequests();
     // The second connection is too small to be refused, and so takes the usage beyond the limit.
     try (Client _ = exhaustMemory();
         RawConnection _ = new RawConnection(target.attacker()).withStreams(40)) {
@@ -160,13 +191,7 @@ final class Sweep {
   }
 
   private void runOnce(String name, Step step) throws Exception {
-    Work work =
-        measure(
-            () -> {
-              step.run();
-              target.attacker().flush();
-              target.awaitAppliedEverywhere();
-            });
+    Work work = measure(() -> settle(step));
     // After a large revision, each stream catches up by itself, in turns that its tenant pays for.
     target.awaitSyncedWatchers();
     Work first = atFirstSize.putIfAbsent(name, work);

@@ -104,6 +104,18 @@ class SnapshotFilesIT {
     assertThat(run(restore)).contains("at revision 1000000002", "a --bump-revision above");
   }
 
+  @Test
+  void fileThatCannotGrow_saved_isNamedAsTheCause() throws Exception {
+    Path file = directory.resolve("backup.db");
+    try (ServerProcess kvorum = ServerProcess.kvorum(directory)) {
+      List<String> save = new ArrayList<>(List.of("sh", "-c", "ulimit -f 8; ! \"$@\"", "sh"));
+      save.addAll(ServerKind.snapshotCommand("save"));
+      save.addAll(List.of(file.toString(), "--endpoints=" + kvorum.endpoint()));
+
+      assertThat(run(save)).contains("Error: cannot write " + file + ".part: File too large");
+    }
+  }
+
   /// Runs an etcd tool and returns its output.
   private String run(String program, Object... arguments) throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();

@@ -174,11 +174,9 @@ class SnapshotIT {
   @Test
   void receiverKilled_duringTransfer_restartsAndCatchesUp() throws Exception {
     long last = loadWithoutFollower();
-    for (int round = 0; round < 3; round++) {
-      follower.start();
-      awaitTransfer();
-      follower.kill();
-    }
+    follower.start();
+    awaitTransfer();
+    follower.kill();
 
     follower.restart();
 

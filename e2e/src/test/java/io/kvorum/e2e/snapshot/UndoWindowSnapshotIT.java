@@ -109,6 +109,36 @@ class UndoWindowSnapshotIT {
     }
   }
 
+  @Test
+  void followerWithoutRoomForTheStore_returns_doctorNamesItsDisk() throws Exception {
+    try (Cluster cluster = start("--snapshot-catchup-entries=20")) {
+      ClusterMember leader = cluster.leader();
+      ClusterMember follower = cluster.followers().getFirst();
+      follower.stop();
+      var _ = putValues(leader, 130, i -> "big" + i);
+      long last = writeExcluding(cluster, follower, 30, 10);
+      follower.disk().orElseThrow().fillUntilFree(120);
+
+      follower.start();
+
+      await("doctor names the disk")
+          .until(
+              () ->
+                  AdminGrpc.newBlockingStub(leader.channel())
+                      .doctor(DoctorRequest.getDefaultInstance())
+                      .toString(),
+              report ->
+                  report.contains("its data disk has no room for it")
+                      && report.contains("The data disk of " + follower.name())
+                      && report.contains("cannot tolerate"));
+      follower.disk().orElseThrow().freeSpace();
+      await("the follower has a snapshot")
+          .until(() -> follower.countLogLines("installed snapshot") > 0);
+      follower.awaitHealthy();
+      assertConverges(cluster, last);
+    }
+  }
+
   private Cluster start(String... flags) throws IOException {
     return Cluster.builder(directory).diskMebibytes(1024).stableLeader().flags(flags).start();
   }

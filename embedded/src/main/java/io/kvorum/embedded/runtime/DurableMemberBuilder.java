@@ -10,7 +10,7 @@ import static java.util.stream.Collectors.joining;
 import io.kvorum.embedded.DurableMember;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.membership.ListenUrl;
-import io.kvorum.server.member.config.GoDuration;
+import io.kvorum.server.config.GoDuration;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

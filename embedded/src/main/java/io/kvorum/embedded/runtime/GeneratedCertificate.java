@@ -1,7 +1,7 @@
 package io.kvorum.embedded.runtime;
 
 import io.kvorum.embedded.EmbeddedException;
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.transport.tls.Tls;
 import java.io.IOException;
 import java.io.InputStream;

@@ -1,22 +1,22 @@
 package io.kvorum.admin;
 
-import static io.kvorum.server.member.config.Comparison.NOT_COMPARED;
-import static io.kvorum.server.member.config.SettingType.BOOL;
+import static io.kvorum.server.config.Comparison.NOT_COMPARED;
+import static io.kvorum.server.config.SettingType.BOOL;
 
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerStreamTracer;
 import io.kvorum.admin.clients.LoadRecorder;
 import io.kvorum.admin.console.ConsoleEndpoint;
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.SettingValues;
+import io.kvorum.server.config.Settings;
 import io.kvorum.server.feature.Feature;
 import io.kvorum.server.feature.MemberContext;
 import io.kvorum.server.feature.MemberExtension;
 import io.kvorum.server.feature.ServerExtension;
-import io.kvorum.server.member.config.Setting;
-import io.kvorum.server.member.config.SettingValues;
-import io.kvorum.server.member.config.Settings;
-import io.kvorum.server.pipeline.api.RpcTable;
-import io.kvorum.server.transport.http.StaticSite;
+import io.kvorum.server.http.StaticSite;
+import io.kvorum.server.rpc.RpcTable;
 import java.util.List;
 import java.util.concurrent.Executor;
 
@@ -68,7 +68,8 @@ public final class AdminFeature implements Feature {
           .meters()
           .gauge(
               "kvorum_undo_window_bytes",
-              "Size of the compacted history that is kept for undo, which the quota does not count.",
+              "Size of the compacted history that is kept for undo, which the quota does not"
+                  + " count.",
               () -> member.storage().store().undoWindow().bytes());
       return new MemberExtension() {
         @Override

@@ -37,9 +37,9 @@ import io.kvorum.proto.admin.ShowRequest;
 import io.kvorum.proto.admin.ShowResponse;
 import io.kvorum.proto.admin.TopRequest;
 import io.kvorum.proto.admin.TopResponse;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.Settings;
 import io.kvorum.server.feature.MemberContext;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.config.Settings;
 import io.kvorum.server.pipeline.ServiceContext;
 import java.time.InstantSource;
 import java.util.Random;
@@ -68,7 +68,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
             context,
             member.log().broadcaster(),
             load,
-            member.clients().budget()::connections,
+            member.clients().ledger()::connections,
             member.clients().watches(),
             new Random());
   }

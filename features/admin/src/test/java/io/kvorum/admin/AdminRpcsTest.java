@@ -12,8 +12,8 @@ import io.kvorum.proto.admin.LocksRequest;
 import io.kvorum.proto.admin.SearchRequest;
 import io.kvorum.proto.admin.ShowRequest;
 import io.kvorum.proto.admin.ValueOptions;
-import io.kvorum.server.pipeline.api.AuditPolicy;
-import io.kvorum.server.pipeline.api.RpcTable;
+import io.kvorum.server.rpc.AuditPolicy;
+import io.kvorum.server.rpc.RpcTable;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,7 +1,7 @@
 package io.kvorum.adoption;
 
-import static io.kvorum.server.member.config.Settings.FORCE_NEW_CLUSTER;
-import static io.kvorum.server.member.config.Settings.MAX_KEY_BYTES;
+import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER;
+import static io.kvorum.server.config.Settings.MAX_KEY_BYTES;
 
 import io.kvorum.adoption.AdoptionPolicy.Peer;
 import io.kvorum.adoption.AdoptionPolicy.Step;
@@ -17,9 +17,9 @@ import io.kvorum.replica.proto.peer.AdoptionDecision;
 import io.kvorum.replica.proto.peer.AdoptionReport;
 import io.kvorum.replica.proto.peer.AdoptionStatus;
 import io.kvorum.replica.proto.storage.Member;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.lifecycle.Lifecycle;
-import io.kvorum.server.member.lifecycle.LifecycleEvent;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.lifecycle.Lifecycle;
+import io.kvorum.server.lifecycle.LifecycleEvent;
 import io.kvorum.server.transport.net.PeerHttpResponse;
 import io.kvorum.server.transport.peer.PeerEndpoint;
 import java.io.IOException;

@@ -2,13 +2,13 @@ package io.kvorum.adoption;
 
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.SettingValues;
 import io.kvorum.server.feature.Feature;
 import io.kvorum.server.feature.MemberContext;
 import io.kvorum.server.feature.MemberExtension;
 import io.kvorum.server.feature.ServerExtension;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.config.SettingValues;
-import io.kvorum.server.member.lifecycle.Lifecycle;
+import io.kvorum.server.lifecycle.Lifecycle;
 import io.kvorum.server.transport.peer.PeerEndpoint;
 
 /// Lets a server start on the data directory of a stopped etcd member.

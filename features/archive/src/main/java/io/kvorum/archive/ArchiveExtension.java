@@ -68,6 +68,7 @@ final class ArchiveExtension implements MemberExtension {
                     && !replica.clusterState().isCopying()
                     && settings().isPublishedByMajority(),
             replica::hasLeader,
+            () -> replica.clusterState().featureLevel(),
             replica.reads()::whenReady,
             member.storage().tempDirectory(),
             member.storage().directory().archiveAgesFile(),
@@ -90,7 +91,7 @@ final class ArchiveExtension implements MemberExtension {
     config.ifPresent(
         it ->
             backups
-                .setBaseIntervalMillis(it.baseInterval().toMillis())
+                .setBaseIntervalMillis(it.schedule().maxInterval().toMillis())
                 .setIntervalMillis(it.interval().toMillis()));
     archiver.ifPresent(it -> describe(it, backups));
   }

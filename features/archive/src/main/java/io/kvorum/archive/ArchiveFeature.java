@@ -1,25 +1,25 @@
 package io.kvorum.archive;
 
-import static io.kvorum.server.member.config.Comparison.BY_VALUE;
-import static io.kvorum.server.member.config.Comparison.NOT_COMPARED;
-import static io.kvorum.server.member.config.SettingType.BOOL;
-import static io.kvorum.server.member.config.SettingType.COUNT;
-import static io.kvorum.server.member.config.SettingType.DURATION;
-import static io.kvorum.server.member.config.SettingType.LIST;
-import static io.kvorum.server.member.config.SettingType.TEXT;
+import static io.kvorum.server.config.Comparison.BY_VALUE;
+import static io.kvorum.server.config.Comparison.NOT_COMPARED;
+import static io.kvorum.server.config.SettingType.BOOL;
+import static io.kvorum.server.config.SettingType.COUNT;
+import static io.kvorum.server.config.SettingType.DURATION;
+import static io.kvorum.server.config.SettingType.LIST;
+import static io.kvorum.server.config.SettingType.TEXT;
 
 import io.kvorum.common.ErrorMessages;
+import io.kvorum.server.config.Comparison;
+import io.kvorum.server.config.ConfigException;
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.SettingValues;
+import io.kvorum.server.config.Settings;
 import io.kvorum.server.feature.Feature;
 import io.kvorum.server.feature.MemberContext;
 import io.kvorum.server.feature.MemberExtension;
 import io.kvorum.server.feature.ServerExtension;
 import io.kvorum.server.health.DiagnosticCheck;
 import io.kvorum.server.member.bootstrap.BootstrapGuard;
-import io.kvorum.server.member.config.Comparison;
-import io.kvorum.server.member.config.ConfigException;
-import io.kvorum.server.member.config.Setting;
-import io.kvorum.server.member.config.SettingValues;
-import io.kvorum.server.member.config.Settings;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -41,14 +41,14 @@ public record ArchiveFeature(ArchiveProvider provider) implements Feature {
           "archive",
           TEXT.secret(),
           "",
-          Comparison.by((setting, values, config) -> describeLocation(values)),
+          Comparison.by((setting, values) -> describeLocation(values)),
           "Directory or `s3://bucket/prefix` to back up to continuously.");
   static final Setting<List<String>> ARCHIVE_RECIPIENTS =
       Settings.forFeature(
           "archive-recipients",
           LIST.secret(),
           "",
-          Comparison.by((setting, values, config) -> describeRecipients(values)),
+          Comparison.by((setting, values) -> describeRecipients(values)),
           "Public age keys to encrypt the archive to.");
   private static final Setting<Duration> ARCHIVE_INTERVAL =
       Settings.forFeature(
@@ -60,24 +60,27 @@ public record ArchiveFeature(ArchiveProvider provider) implements Feature {
   private static final Setting<Duration> ARCHIVE_BASE_INTERVAL =
       Settings.forFeature(
           "archive-base-interval",
-          DURATION.positive(),
-          "1h0m0s",
+          DURATION.nonNegative(),
+          "0s",
           BY_VALUE,
-          "Interval between base backups.");
+          "Interval between base backups. 0 chooses from an hour to a day, by how much has"
+              + " changed.");
   private static final Setting<Integer> ARCHIVE_KEEP =
       Settings.forFeature(
           "archive-keep",
           COUNT.positive(),
           "24",
           BY_VALUE,
-          "Number of base backups to retain, with the changes since the oldest.");
+          "Number of base backups to retain, with the changes since the oldest. With"
+              + " `--archive-base-interval` 0, the number of hours.");
   private static final Setting<Duration> ARCHIVE_MIN_AGE =
       Settings.forFeature(
           "archive-min-age",
           DURATION.nonNegative(),
           "6h0m0s",
           BY_VALUE,
-          "Time for which a base backup must have existed before the objects that precede it are deleted.");
+          "Time for which a base backup must have existed before the objects that precede it are"
+              + " deleted.");
   private static final Setting<Boolean> FORCE_BOOTSTRAP =
       Settings.forFeature(
           "force-bootstrap",
@@ -152,12 +155,21 @@ public record ArchiveFeature(ArchiveProvider provider) implements Feature {
               .filter(keys -> !keys.isEmpty())
               .map(provider::encryptTo),
           settings.get(ARCHIVE_INTERVAL),
-          settings.get(ARCHIVE_BASE_INTERVAL),
-          settings.get(ARCHIVE_KEEP),
-          settings.get(ARCHIVE_MIN_AGE));
+          schedule(settings),
+          new Retention(settings.get(ARCHIVE_KEEP), settings.get(ARCHIVE_MIN_AGE)));
     } catch (IllegalArgumentException e) {
       throw new ConfigException("invalid --archive or --archive-recipients: " + e.getMessage());
     }
+  }
+
+  /// Without segments, a restore loses everything since the last base, so none is left out.
+  private static BaseSchedule schedule(SettingValues settings) {
+    if (settings.get(ARCHIVE_BASE_INTERVAL).isPositive()) {
+      return BaseSchedule.every(settings.get(ARCHIVE_BASE_INTERVAL));
+    }
+    return settings.get(ARCHIVE_INTERVAL).isPositive()
+        ? BaseSchedule.BY_CHANGE
+        : BaseSchedule.every(BaseSchedule.BY_CHANGE.minInterval());
   }
 
   private static Optional<BootstrapGuard.Evidence> findBackups(ObjectStore store)

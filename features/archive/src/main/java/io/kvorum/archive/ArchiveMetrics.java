@@ -42,8 +42,8 @@ final class ArchiveMetrics {
         () -> archiver.get().map(Archiver::gaps).orElse(0L));
     meters.gauge(
         "kvorum_backup_interval_seconds",
-        "Interval between base backups.",
-        () -> config.baseInterval().toMillis() / 1e3);
+        "Longest interval between base backups.",
+        () -> config.schedule().maxInterval().toMillis() / 1e3);
     meters.gauge(
         "kvorum_backup_last_success_timestamp_seconds",
         "Unix time of the latest base backup, or 0 if there is none.",

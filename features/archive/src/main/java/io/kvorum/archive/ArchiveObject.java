@@ -55,7 +55,7 @@ public sealed interface ArchiveObject {
     private static final String PATTERN =
         "-t(?<term>\\d{1,18})\\.(?<start>\\d{1,18})\\.(?<crc>[0-9a-f]{8})-i(?<index>\\d{1,18})"
             + "-(?<raw>\\d{1,15})-(?<bytes>\\d{1,15})-(?<checksum>[0-9a-f]{64})"
-            + "\\.(?:db|pb(?<zst>\\.zst)?)(?:\\.(?<key>[0-9a-f]{8})\\.age)?";
+            + "\\.(?:db|pb)(?<zst>\\.zst)?(?:\\.(?<key>[0-9a-f]{8})\\.age)?";
 
     public boolean isEncrypted() {
       return !keyId.isEmpty();
@@ -129,7 +129,7 @@ public sealed interface ArchiveObject {
   /// @param index the parent's log index, or 0
   /// @param timeMillis when the writer last saw the store at `revision`, by its own clock, or 0 if
   ///   that is unknown. The segment's revisions were applied after that, whatever their own
-  ///   timestamps say, which lets [ArchiveReader#pointAt] detect a member with a slow clock
+  ///   timestamps say, which lets [TimeResolver#pointAt] detect a member with a slow clock
   record Start(long revision, String parent, long index, long timeMillis) {}
 
   /// The changes in the revisions `(start.revision, revision]`. That range is empty in two cases:

@@ -29,7 +29,7 @@ public interface ArchiveProvider {
     throw new IllegalArgumentException("only the kvorum program supports encryption");
   }
 
-  /// Returns the compression for segments, or empty if they are stored uncompressed.
+  /// Returns the compression, or empty if objects are stored uncompressed.
   default Optional<Compression> compression() {
     return Optional.empty();
   }

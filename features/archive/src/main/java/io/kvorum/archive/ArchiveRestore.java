@@ -39,9 +39,7 @@ public record ArchiveRestore(
   public long run(LogOptions logOptions, ArchiveReader.Listener listener)
       throws IOException, DataDirectoryException {
     // The base is on disk twice: as a file, and in the store.
-    long requiredBytes =
-        plan.base().content().rawBytes()
-            + plan.contents().mapToLong(ArchiveObject.Content::rawBytes).sum();
+    long requiredBytes = plan.base().content().rawBytes() + plan.bytes();
     return target.create(requiredBytes, logOptions, directory -> restoreStore(directory, listener));
   }
 

@@ -3,22 +3,18 @@ package io.kvorum.archive;
 import io.kvorum.archive.ArchiveObject.Base;
 import io.kvorum.archive.ArchiveObject.Segment;
 import io.kvorum.proto.admin.PurgeBase;
-import io.kvorum.raft.recovery.TermHistory;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
-import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Decides what an [Archiver] does next, and does it: selects a timeline, uploads segments, checks
-/// the timeline, writes bases, and prunes old objects.
+/// Keeps an [Archiver]'s timeline restorable: it decides when to upload a segment, to list the
+/// timeline, and to write a base. The [Pruner] deletes old objects.
 ///
 /// A successful upload does not show that the archive can be restored, because a lifecycle rule or
 /// an operator may have deleted an earlier object. The writer therefore lists its timeline
@@ -47,6 +43,9 @@ final class ArchiveWriter {
   private final Archiver.Sources sources;
   private final TimelineSelector selector;
   private final BaseAges ages;
+  private final WorkRunner runner;
+  private final Pruner pruner;
+  private final BasePacer pacer;
 
   /// Each kind of work has its own schedule and maximum backoff. Uploads are retried soonest,
   /// because every delay adds to the writes that a restore would lose. Bases and prunes back off
@@ -56,9 +55,6 @@ final class ArchiveWriter {
   private final RetrySchedule uploads = new RetrySchedule("write to", Duration.ofSeconds(4));
   private final RetrySchedule bases = new RetrySchedule("write to", Duration.ofMinutes(5));
   private final RetrySchedule prunes = new RetrySchedule("prune", Duration.ofMinutes(5));
-
-  /// The running background task. Its result is a callback that updates this writer's state.
-  private Optional<CompletableFuture<Runnable>> background = Optional.empty();
 
   /// Present while this member writes a timeline.
   private Optional<Session> session = Optional.empty();
@@ -71,16 +67,6 @@ final class ArchiveWriter {
   /// Whether [#idle] has succeeded in listing the archive.
   private boolean hasProbed;
 
-  /// The minimum time from this member's last base to a repair. It grows with each consecutive
-  /// repair, up to the interval between bases, and a scheduled base resets it. Without it, a bucket
-  /// that keeps losing objects would receive one full backup after another.
-  private Duration repairBackoff = Duration.ZERO;
-
-  /// When this member last finished a base. Valid only if [#hasWrittenBase].
-  private long lastBaseNanos;
-
-  private boolean hasWrittenBase;
-
   /// What this member knows while it writes one timeline.
   private static final class Session {
     final TimelineWriter timeline;
@@ -91,6 +77,12 @@ final class ArchiveWriter {
 
     /// The last base that this session has written.
     Optional<Base> writtenBase = Optional.empty();
+
+    /// What the latest listing had after that base.
+    BaseSchedule.Changes changes = BaseSchedule.Changes.NONE;
+
+    /// The time from the latest listing to the next.
+    Duration checkInterval = Duration.ZERO;
 
     /// The highest log index that has been listed or written.
     long index;
@@ -111,22 +103,14 @@ final class ArchiveWriter {
     }
   }
 
-  private interface Work {
-    /// Does the work, and returns the time until it is due again.
-    Duration run() throws IOException, InterruptedException;
-  }
-
-  private interface BackgroundWork {
-    /// Does the work on another thread, and so must not use the writer's state. It returns a
-    /// callback that may, because a later call of [ArchiveWriter#write] runs it.
-    Runnable run() throws IOException;
-  }
-
   ArchiveWriter(Archiver.Config config, Archiver.Sources sources) {
     this.config = config;
     this.sources = sources;
     this.selector = new TimelineSelector(config, sources);
     this.ages = new BaseAges(config, sources.agesFile(), sources.nanoClock().getAsLong());
+    this.runner = new WorkRunner(sources.nanoClock(), sources.executor());
+    this.pruner = new Pruner(config, sources, ages, runner, prunes);
+    this.pacer = new BasePacer(config.schedule(), sources);
   }
 
   /// Returns a writer that continues from the last segment in a listing, or starts a chain if there
@@ -138,8 +122,8 @@ final class ArchiveWriter {
   /// Does whatever work is due. Called while this member is the writer.
   void write() {
     ages.saveIfDue(now());
-    finishBackgroundWork();
-    runIfDue(listings, () -> session.isPresent() ? check(session.get()) : select());
+    runner.finishBackgroundWork();
+    runner.runIfDue(listings, () -> session.isPresent() ? check(session.get()) : select());
     session.ifPresent(
         current -> {
           if (config.interval().isPositive()) {
@@ -147,10 +131,11 @@ final class ArchiveWriter {
               current.segments.requireIndex(request.get().index());
               uploads.expedite();
             }
-            runIfDue(uploads, () -> writeSegment(current) ? config.interval() : Duration.ZERO);
+            runner.runIfDue(
+                uploads, () -> writeSegment(current) ? config.interval() : Duration.ZERO);
           }
           if (needsBase(current)) {
-            startIfDue(
+            runner.startIfDue(
                 bases,
                 () -> {
                   Base base = current.timeline.writeBase();
@@ -209,7 +194,7 @@ final class ArchiveWriter {
     }
     request = Optional.empty();
     if (!hasProbed || !listings.error().isEmpty()) {
-      runIfDue(
+      runner.runIfDue(
           listings,
           () -> {
             config.store().scanDirectories(name -> false);
@@ -282,14 +267,15 @@ final class ArchiveWriter {
     Timeline recent = own.orElseGet(() -> selector.newTimeline(candidates));
     if (own.isEmpty() && !candidates.isEmpty()) {
       onGap(
-          "it has writes that are not in this cluster's recent history, such as from a clone or from before a rollback, so this cluster has moved to the timeline "
+          "it has writes that are not in this cluster's recent history, such as from a clone or"
+              + " from before a rollback, so this cluster has moved to the timeline "
               + recent.name());
     } else if (!recent.bases().isEmpty() && isBroken(recent)) {
       onGap("no base backup led to its latest changes");
     }
     session = Optional.of(newSession(recent));
     onListing(session.get(), recent);
-    return config.checkInterval();
+    return session.get().checkInterval;
   }
 
   /// Lists the session's timeline, and reacts to what has changed behind this member's back:
@@ -326,7 +312,7 @@ final class ArchiveWriter {
       uploads.expedite();
     }
     onListing(current, recent);
-    return config.checkInterval();
+    return current.checkInterval;
   }
 
   /// Returns whether the latest point cannot be restored because objects are missing. A listing
@@ -342,9 +328,12 @@ final class ArchiveWriter {
   /// member's recipients. A change of `--archive-recipients` therefore leads to a new base, after
   /// which the new key is enough for a restore.
   private void onListing(Session current, Timeline recent) {
+    Optional<Timeline.Plan> latest = recent.planLatest();
+    current.changes =
+        BaseSchedule.Changes.of(latest.map(Timeline.Plan::segments).orElse(List.of()));
+    current.checkInterval = config.schedule().checkInterval(current.changes);
     boolean isRestorable =
-        recent
-            .planLatest()
+        latest
             .filter(plan -> plan.contents().allMatch(it -> it.keyId().equals(config.keyId())))
             .isPresent();
     current.verifiedNanos = isRestorable ? OptionalLong.of(now()) : OptionalLong.empty();
@@ -357,70 +346,7 @@ final class ArchiveWriter {
     }
     current.base = newest;
     current.index = recent.lastIndex();
-    ages.onListing(recent.bases(), now());
-    Optional<Base> oldestKept = findOldestKept(recent);
-    if (oldestKept.isPresent() && sources.settings().get().allowsPruning()) {
-      prune(current.timeline, recent, oldestKept.get());
-    }
-  }
-
-  /// Returns the oldest base to keep, or empty if nothing may be pruned yet. The objects before
-  /// that base have expired.
-  ///
-  /// The result is the newest base that meets three conditions:
-  ///
-  /// 1. Keeping it and all later bases keeps at least `--archive-keep` of them.
-  /// 2. Its [age][BaseAges] is at least `--archive-min-age`, so that a burst of new bases cannot
-  ///    wipe out the recent past.
-  /// 3. It is no newer than some base of that age that this member has written itself. Anyone who
-  ///    can add objects can forge the name of a base, and a member cannot read an encrypted base to
-  ///    check it, so only its own are known to be real.
-  ///
-  /// For example, take hourly bases, `--archive-keep 3`, and `--archive-min-age 6h`. The count
-  /// alone would keep two hours of history, but the result is the base that is six hours old. If
-  /// this member last wrote a base nine hours ago, and another leader wrote the later ones, the
-  /// result is the base that is nine hours old.
-  private Optional<Base> findOldestKept(Timeline recent) {
-    List<Base> newestFirst = recent.bases().reversed();
-    Predicate<Base> isOldEnough = base -> ages.ageOf(base, now()).compareTo(config.minAge()) >= 0;
-    return newestFirst.stream()
-        .filter(isOldEnough.and(ages::isOwn))
-        .findFirst()
-        .flatMap(
-            own ->
-                newestFirst.stream()
-                    .skip(Math.max(config.retainedBases() - 1, newestFirst.indexOf(own)))
-                    .filter(isOldEnough)
-                    .findFirst());
-  }
-
-  /// Starts to delete this cluster's objects before `oldestKept`, if any of them is a base.
-  ///
-  /// Another cluster's objects must survive, because they may be its only backup. An object is
-  /// known to be this cluster's if its position [is in][LogPosition#isIn] the term history. But
-  /// that history covers only the latest terms, and older objects have to be pruned too. Such an
-  /// object is deleted on weaker evidence: it [does not contradict][LogPosition#canPrecede] the
-  /// history, and the listing is complete and shows [no sign][Timeline#isLinear] of a second
-  /// history.
-  private void prune(TimelineWriter timeline, Timeline recent, Base oldestKept) {
-    TermHistory history = sources.history().get();
-    boolean isLinear = recent.objects().size() < TimelineWriter.MAX_LISTED && recent.isLinear();
-    Predicate<LogPosition> isOwn = it -> it.isIn(history) || (isLinear && it.canPrecede(history));
-    List<ArchiveObject> expired =
-        recent.objects().stream()
-            .takeWhile(it -> !it.equals(oldestKept))
-            .filter(it -> it instanceof Base && isOwn.test(it.position()))
-            .toList();
-    if (expired.isEmpty()) {
-      prunes.onSuccess(now(), Duration.ZERO);
-    } else {
-      startIfDue(
-          prunes,
-          () -> {
-            timeline.prune(expired, oldestKept, isOwn);
-            return () -> {};
-          });
-    }
+    pruner.onListing(current.timeline, recent);
   }
 
   /// Uploads the next segment, if anything has changed, and returns whether the segments have
@@ -458,16 +384,10 @@ final class ArchiveWriter {
     log.atWarn().addKeyValue("reason", cause).log("the archive has a gap");
   }
 
-  /// Returns whether to write a base now, for a purge, as a repair, or because the newest one is
-  /// `--archive-base-interval` old.
+  /// Returns whether to write a base now, for a purge, as a repair, or by the [BaseSchedule].
   ///
   /// The first base waits for the first segment. A chain starts at the store's current revision, so
   /// if the base came first, the writes in between would be in neither.
-  ///
-  /// A base that is dated a whole interval in the future is also replaced, because waiting for a
-  /// wrong date could take arbitrarily long. On an idle cluster, that base can still sort after its
-  /// replacement. A member therefore also waits for one interval after its own last base, or it
-  /// would write bases continuously.
   private boolean needsBase(Session current) {
     if (config.interval().isPositive() && current.segments.last().isEmpty()) {
       return false;
@@ -476,19 +396,9 @@ final class ArchiveWriter {
       return hasRequestedSegment(current);
     }
     if (current.needsRepair) {
-      return repairBackoff.isZero()
-          || Duration.ofNanos(now() - lastBaseNanos).compareTo(repairBackoff) >= 0;
+      return pacer.allowsRepair();
     }
-    if (hasWrittenBase && now() - lastBaseNanos < config.baseInterval().toNanos()) {
-      return false;
-    }
-    return current
-        .base
-        .filter(
-            it ->
-                Math.abs(sources.clock().millis() - it.timeMillis())
-                    >= config.baseInterval().toMillis())
-        .isPresent();
+    return current.base.filter(it -> pacer.isDue(it, current.changes)).isPresent();
   }
 
   /// Records a base that the background task has uploaded, and has the next listing confirm it.
@@ -497,13 +407,8 @@ final class ArchiveWriter {
         .addKeyValue("object", current.timeline.directory() + "/" + base.name())
         .addKeyValue("bytes", base.content().bytes())
         .log("saved backup");
-    Duration longer = repairBackoff.multipliedBy(2).plus(config.checkInterval().dividedBy(4));
-    repairBackoff =
-        current.needsRepair
-            ? Collections.min(List.of(longer, config.baseInterval()))
-            : Duration.ZERO;
-    lastBaseNanos = now();
-    hasWrittenBase = true;
+    current.changes = BaseSchedule.Changes.NONE;
+    pacer.onWritten(current.needsRepair);
     ages.onWritten(base, now());
     ages.save(now());
     current.needsRepair = false;
@@ -512,47 +417,6 @@ final class ArchiveWriter {
     current.index = Math.max(current.index, base.position().index());
     current.segments.onNewBase(base);
     listings.expedite();
-  }
-
-  private void runIfDue(RetrySchedule schedule, Work work) {
-    long startNanos = now();
-    if (schedule.isDue(startNanos)) {
-      try {
-        schedule.onSuccess(startNanos, work.run());
-      } catch (IOException e) {
-        schedule.onFailure(now(), e);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt(); // the member is stopping
-      }
-    }
-  }
-
-  /// Starts `work` in the background, unless it is not due yet, or another task is still running.
-  private void startIfDue(RetrySchedule schedule, BackgroundWork work) {
-    if (background.isEmpty() && schedule.isDue(now())) {
-      background =
-          Optional.of(CompletableFuture.supplyAsync(() -> run(schedule, work), sources.executor()));
-    }
-  }
-
-  private Runnable run(RetrySchedule schedule, BackgroundWork work) {
-    try {
-      Runnable next = work.run();
-      return () -> {
-        schedule.onSuccess(now(), Duration.ZERO);
-        next.run();
-      };
-    } catch (IOException e) {
-      return () -> schedule.onFailure(now(), e);
-    }
-  }
-
-  private void finishBackgroundWork() {
-    if (background.filter(CompletableFuture::isDone).isPresent()) {
-      Runnable next = background.orElseThrow().join();
-      background = Optional.empty();
-      next.run();
-    }
   }
 
   /// Returns an immutable copy of the state, for other threads.
@@ -566,6 +430,7 @@ final class ArchiveWriter {
                     it.segments.last().map(Segment::revision),
                     it.base,
                     listings.error().isEmpty() ? it.verifiedNanos : OptionalLong.empty(),
+                    it.checkInterval,
                     it.caughtUpNanos)),
         errorOf(session.isPresent() ? schedules.stream() : Stream.of(listings)),
         schedules.stream().mapToLong(RetrySchedule::failures).sum(),

@@ -14,8 +14,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.Collections;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Queue;
@@ -23,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
@@ -34,15 +33,6 @@ import java.util.function.Supplier;
 /// [ArchiveWriter] at a time, and each step ends by publishing a [WriterState]. The other methods
 /// read that state, and are thread-safe.
 final class Archiver {
-  /// The usual time between listings of the archive. A longer one would leave lost objects
-  /// unnoticed for longer, and a shorter one would cost more requests. See [Config#checkInterval].
-  private static final Duration CHECK_INTERVAL = Duration.ofMinutes(1);
-
-  /// The bounds on the number of listings in one interval between bases.
-  private static final int MIN_CHECKS_PER_BASE = 4;
-
-  private static final int MAX_CHECKS_PER_BASE = 60;
-
   /// How long the next listing may be overdue before the archive is no longer reported as
   /// restorable. The margin keeps a slow listing from raising an alert, and the limit keeps a hung
   /// one from hiding a problem.
@@ -72,31 +62,17 @@ final class Archiver {
 
   /// Where and how often to archive.
   ///
-  /// @param compression applies only to segments
   /// @param interval the time between segments, or zero to write only bases
-  /// @param retainedBases the number of bases that pruning keeps, at least
-  /// @param minAge how long a base must have existed before the objects that precede it may be
-  ///   pruned
   record Config(
       ObjectStore store,
       Optional<Compression> compression,
       Optional<Encryption> encryption,
       Duration interval,
-      Duration baseInterval,
-      int retainedBases,
-      Duration minAge) {
+      BaseSchedule schedule,
+      Retention retention) {
     /// Returns the [Encryption#keyId], or an empty string without encryption.
     String keyId() {
       return encryption.map(Encryption::keyId).orElse("");
-    }
-
-    /// Returns the time between listings: one minute, adjusted so that there are 4 to 60 listings
-    /// per base. A listing covers all segments since the newest base, so it must be less frequent
-    /// if bases are rare. With one base a day, for example, the interval is 24 minutes.
-    Duration checkInterval() {
-      Duration usual =
-          Collections.min(List.of(CHECK_INTERVAL, baseInterval.dividedBy(MIN_CHECKS_PER_BASE)));
-      return Collections.max(List.of(usual, baseInterval.dividedBy(MAX_CHECKS_PER_BASE)));
     }
 
     /// Returns true for a bucket, which all members share and only the leader writes. With a
@@ -118,9 +94,8 @@ final class Archiver {
                       compression,
                       encryption,
                       interval,
-                      baseInterval,
-                      retainedBases,
-                      minAge))
+                      schedule,
+                      retention))
           .orElse(this);
     }
   }
@@ -132,6 +107,7 @@ final class Archiver {
   /// @param isWriter whether this member should write the archive now
   /// @param hasLeader false if the member knows no leader. It may then be cut off, and its store
   ///   may lack writes that the cluster has committed
+  /// @param featureLevel supplies the cluster's, which decides what older members can read
   /// @param tempDirectory a private directory that is emptied on every startup
   /// @param agesFile where [BaseAges] are kept across restarts
   /// @param executor must be able to run two tasks at once: a step, and a base backup or a pruning
@@ -144,6 +120,7 @@ final class Archiver {
       Supplier<PublishedSettings> settings,
       BooleanSupplier isWriter,
       BooleanSupplier hasLeader,
+      IntSupplier featureLevel,
       LinearizableReads.Barrier readBarrier,
       Path tempDirectory,
       Path agesFile,
@@ -179,12 +156,14 @@ final class Archiver {
   /// @param base the newest base
   /// @param verifiedNanos when the timeline was last listed, or empty if that listing failed or
   ///   showed that the latest point cannot be restored
+  /// @param checkInterval the time from that listing to the next
   /// @param caughtUpNanos the latest time at which the segments are known to have had all writes
   record Progress(
       String timeline,
       Optional<Long> revision,
       Optional<Base> base,
       OptionalLong verifiedNanos,
+      Duration checkInterval,
       OptionalLong caughtUpNanos) {}
 
   /// A break in the archived history, such as a lost object.
@@ -286,7 +265,7 @@ final class Archiver {
   }
 
   private Status toStatus(Progress progress, long writerMillis) {
-    Duration maxAge = config.checkInterval().plus(MAX_CHECK_DELAY);
+    Duration maxAge = progress.checkInterval().plus(MAX_CHECK_DELAY);
     boolean isRestorable =
         progress.verifiedNanos().stream().anyMatch(nanos -> since(nanos).compareTo(maxAge) < 0)
             && (progress.caughtUpNanos().isPresent() || !config.interval().isPositive());
@@ -326,12 +305,12 @@ final class Archiver {
     return writerState.gap().map(Gap::number).orElse(0L);
   }
 
-  /// Returns the cause of the latest gap, if it was found within the last
-  /// `--archive-base-interval`.
+  /// Returns the cause of the latest gap, if it was found within the shortest interval between
+  /// bases.
   Optional<String> recentGap() {
     return writerState
         .gap()
-        .filter(it -> since(it.nanos()).compareTo(config.baseInterval()) < 0)
+        .filter(it -> since(it.nanos()).compareTo(config.schedule().minInterval()) < 0)
         .map(Gap::cause);
   }
 

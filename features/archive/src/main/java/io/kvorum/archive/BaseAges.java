@@ -104,13 +104,20 @@ final class BaseAges {
   /// setting then has the minimum age to notice it before anything is deleted.
   private String idOf(Base base) {
     return digest(
-        config.store() + " " + config.retainedBases() + " " + config.minAge() + " " + base.name());
+        config.store()
+            + " "
+            + config.retention().bases()
+            + " "
+            + config.retention().minAge()
+            + " "
+            + base.name());
   }
 
   void saveIfDue(long nowNanos) {
     Duration interval =
         Collections.min(
-            List.of(MAX_SAVE_INTERVAL, config.minAge().dividedBy(MIN_SAVES_PER_MIN_AGE)));
+            List.of(
+                MAX_SAVE_INTERVAL, config.retention().minAge().dividedBy(MIN_SAVES_PER_MIN_AGE)));
     if (nowNanos - savedNanos >= interval.toNanos()) {
       save(nowNanos);
     }
@@ -118,7 +125,7 @@ final class BaseAges {
 
   void save(long nowNanos) {
     savedNanos = nowNanos;
-    if (firstListedNanos.isEmpty() || config.minAge().isZero()) {
+    if (firstListedNanos.isEmpty() || config.retention().minAge().isZero()) {
       return;
     }
     String lines =

@@ -88,6 +88,6 @@ final class ObjectOutput implements AutoCloseable {
     } catch (IOException ignored) {
       // The rest of an unfinished object cannot be written, and is not needed.
     }
-    Files.deleteIfExists(file);
+    IncrementalSync.delete(file);
   }
 }

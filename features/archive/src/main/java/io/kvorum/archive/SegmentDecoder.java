@@ -36,7 +36,7 @@ final class SegmentDecoder implements AutoCloseable {
   }
 
   /// Returns the next record, or `null` at the end.
-  @Nullable SegmentRecord next() throws ArchiveReader.DamageException {
+  @Nullable SegmentRecord next() throws DamageException {
     try {
       in.mark(MAX_VARINT_BYTES);
       int first = in.read();
@@ -48,7 +48,7 @@ final class SegmentDecoder implements AutoCloseable {
       in.reset();
       return SegmentRecord.parseDelimitedFrom(in);
     } catch (IOException e) {
-      throw new ArchiveReader.DamageException(
+      throw new DamageException(
           timeline, segment, "cannot be read as a segment: " + ErrorMessages.of(e));
     }
   }

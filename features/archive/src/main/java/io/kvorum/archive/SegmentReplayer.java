@@ -48,8 +48,7 @@ final class SegmentReplayer {
 
   /// Applies the records of a segment that lie between the base and the plan's revision.
   ///
-  /// @throws ArchiveReader.DamageException if the records are not those of that segment, or
-  ///   contradict the store
+  /// @throws DamageException if the records are not those of that segment, or contradict the store
   void apply(Segment segment, SegmentDecoder records) throws IOException {
     checkHeader(segment, records.next());
     for (var record = records.next(); record != null; record = records.next()) {
@@ -166,6 +165,6 @@ final class SegmentReplayer {
   }
 
   private IOException damage(Segment segment, String problem) {
-    return new ArchiveReader.DamageException(plan.timeline(), segment, problem);
+    return new DamageException(plan.timeline(), segment, problem);
   }
 }

@@ -140,8 +140,9 @@ public final class Timeline {
       return Stream.concat(Stream.of(base), segments.stream()).map(it -> it.content());
     }
 
+    /// Returns the size of the objects before compression.
     public long bytes() {
-      return contents().mapToLong(ArchiveObject.Content::bytes).sum();
+      return contents().mapToLong(ArchiveObject.Content::rawBytes).sum();
     }
   }
 

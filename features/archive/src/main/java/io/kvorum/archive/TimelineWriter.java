@@ -2,6 +2,7 @@ package io.kvorum.archive;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.archive.ArchiveObject.Base;
+import io.kvorum.archive.ArchiveObject.Content;
 import io.kvorum.archive.ArchiveObject.Segment;
 import io.kvorum.archive.Timeline.Listed;
 import io.kvorum.backup.BackupVerifier;
@@ -11,11 +12,14 @@ import io.kvorum.common.DiskBudget;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.CheckpointMetadata;
+import io.kvorum.mvcc.checkpoint.IncrementalSync;
+import io.kvorum.replica.command.FeatureLevel;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -43,7 +47,7 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
   private static final int MAX_BASES_TRIED = 4;
 
   /// Keeps the name of a base within the 255 bytes that file systems allow.
-  private static final int MAX_HOST_CHARS = 48;
+  private static final int MAX_HOST_CHARS = 44;
 
   /// How long an unfinished file must have been unchanged before it is deleted as the remains of a
   /// crash. With a much shorter time, it could be a file that a clone is still writing.
@@ -139,8 +143,11 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
     }
   }
 
-  /// Takes a backup of the store, and uploads it as a base. An unencrypted backup is verified
-  /// first. An encrypted one cannot be, because the member has no private key.
+  /// Takes a backup of the store, and uploads it as a base.
+  ///
+  /// An unencrypted backup is verified first, which needs the plain file. It is compressed
+  /// afterward, if there is room for both files. An encrypted one never exists as a plain file, and
+  /// is compressed as it is written.
   Base writeBase() throws IOException {
     checkEncryption();
     Path scratch = config.store().directory().orElse(sources.tempDirectory());
@@ -149,25 +156,46 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
     }
     long reservedBytes = DiskBudget.backgroundBackupReserveBytes(sources.store().sizeBytes());
     requireSpace(scratch, sources.store().sizeBytes() + reservedBytes);
-    try (ObjectOutput file =
-        new ObjectOutput(
-            DirectoryStore.newPartFile(scratch), Optional.empty(), config.encryption())) {
+    Optional<Compression> compression =
+        config
+            .compression()
+            .filter(it -> sources.featureLevel().getAsInt() >= FeatureLevel.COMPRESSED_BASES);
+    boolean isEncrypted = config.encryption().isPresent();
+    try (ObjectOutput file = newBaseFile(scratch, compression.filter(it -> isEncrypted))) {
       BaseTarget target = new BaseTarget(file.stream(), scratch, reservedBytes, sources.clock());
       sources.backups().sendTo(target).writeTo(file.stream());
-      Base base =
-          new Base(
-              target.revision,
-              target.timeMillis,
-              sources.self().value(),
-              localHost(),
-              positionOf(target.index),
-              file.finish());
-      if (config.encryption().isEmpty()) {
+      Content content = file.finish();
+      if (!isEncrypted) {
         var unused = BackupVerifier.verify(file.file(), DigestPolicy.REQUIRED);
+        if (compression.isPresent()
+            && FileOperations.usableBytes(scratch) >= content.bytes() + reservedBytes) {
+          try (ObjectOutput compressed = newBaseFile(scratch, compression)) {
+            Files.copy(file.file(), compressed.stream());
+            IncrementalSync.delete(file.file());
+            return putBase(target, compressed, compressed.finish());
+          }
+        }
       }
-      put(base, file);
-      return base;
+      return putBase(target, file, content);
     }
+  }
+
+  private ObjectOutput newBaseFile(Path scratch, Optional<Compression> compression)
+      throws IOException {
+    return new ObjectOutput(DirectoryStore.newPartFile(scratch), compression, config.encryption());
+  }
+
+  private Base putBase(BaseTarget backup, ObjectOutput file, Content content) throws IOException {
+    Base base =
+        new Base(
+            backup.revision,
+            backup.timeMillis,
+            sources.self().value(),
+            localHost(),
+            positionOf(backup.index),
+            content);
+    put(base, file);
+    return base;
   }
 
   /// Returns this machine's name and address, which tell an operator where a base came from.

@@ -19,8 +19,9 @@
 ///
 /// - Writing, on a member's background threads: [Archiver] → [ArchiveWriter] → [SegmentWriter] →
 ///   [TimelineWriter] → [ObjectStore].
-/// - Restoring, in the command line: [Timeline] selects the objects by their names. Then
-///   [ArchiveRestore] → [ArchiveReader] loads the base, and [SegmentReplayer] applies the changes.
+/// - Restoring, in the command line: [Timeline] selects the objects by their names, after
+///   [TimeResolver] has turned any time into a revision. Then [ArchiveRestore] → [ArchiveReader]
+///   loads the base from [ObjectDownloader], and [SegmentReplayer] applies the changes.
 @NullMarked
 package io.kvorum.archive;
 

@@ -10,6 +10,7 @@ import io.kvorum.archive.ArchiveObject.Base;
 import io.kvorum.archive.ArchiveObject.Segment;
 import io.kvorum.archive.ArchivedStore.Bucket;
 import io.kvorum.archive.ArchivedStore.Fault;
+import io.kvorum.common.Digests;
 import io.kvorum.common.FileOperations;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.LeaseRecord;
@@ -21,6 +22,7 @@ import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.proto.admin.PurgeBase;
+import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.proto.storage.Member;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -31,6 +33,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -305,14 +308,15 @@ class ArchiveIT implements ArchiveReader.Listener {
     assertThat(timeline().segments().getLast().afterRevision())
         .as("both are in one segment")
         .isLessThan(revision);
-    assertThat(reader().pointAt(timeline(), time.plusMillis(9)).revision()).isEqualTo(revision);
-    assertThat(reader().pointAt(timeline(), time.plusMillis(10)).revision())
+    assertThat(reader().times().pointAt(timeline(), time.plusMillis(9)).revision())
+        .isEqualTo(revision);
+    assertThat(reader().times().pointAt(timeline(), time.plusMillis(10)).revision())
         .isEqualTo(revision + 1);
     Optional<RevisionMetadata> metadata = restore(revision, txn -> txn.metadata(revision));
     assertThat(metadata)
         .contains(
             new RevisionMetadata(time.toEpochMilli(), "alice", RevisionMetadata.Cause.REQUEST));
-    assertThatThrownBy(() -> reader().pointAt(timeline(), ArchivedStore.START))
+    assertThatThrownBy(() -> reader().times().pointAt(timeline(), ArchivedStore.START))
         .hasMessageContaining("does not reach back to " + ArchivedStore.START);
   }
 
@@ -327,7 +331,7 @@ class ArchiveIT implements ArchiveReader.Listener {
     member.run(70);
 
     assertThat(timeline().bases().getLast().revision()).isEqualTo(3);
-    Timeline.Point point = reader().pointAt(timeline(), whileSheExisted);
+    Timeline.Point point = reader().times().pointAt(timeline(), whileSheExisted);
     assertThat(point).hasToString("3+1");
     assertThat(users(point)).containsExactly(bytes("alice"));
     assertThat(users(new Timeline.Point(3, 0))).isEmpty();
@@ -766,6 +770,83 @@ class ArchiveIT implements ArchiveReader.Listener {
         .hasMessageContainingAll("bases/", "another revision or incarnation");
   }
 
+  /// Two minutes stand for an hour. The store has 400 kB, and `percent` of it changes every hour.
+  @ParameterizedTest
+  @CsvSource({"0, 3, 3", "1, 3, 3", "10, 10, 15", "100, 48, 72"})
+  void largeStore_threeDaysPass_basesFollowTheChangesAndOneToTwoDaysStay(
+      int percent, int minBases, int maxBases) throws IOException {
+    Duration hour = Duration.ofMinutes(2);
+    SplittableRandom random = new SplittableRandom(percent);
+    ArchivedStore member = open(1, SECOND, 24);
+    for (int key = 0; key < 100; key++) {
+      member.put("k" + key, "v".repeat(4_000));
+    }
+    member.run(70);
+    member.restart(
+        "", new BaseSchedule(hour, hour.multipliedBy(24), 100_000), hour.multipliedBy(6));
+    bucket.uploadedBases = 0;
+
+    for (int hours = 1; hours <= 72; hours++) {
+      for (int i = 0; i < percent; i++) {
+        member.put("k" + random.nextInt(100), "v".repeat(4_000));
+      }
+      if (percent > 0) {
+        member.apply(batch -> batch.compact(member.store.currentRevision()));
+      }
+      member.run((int) hour.toSeconds());
+      assertThat(timeline().bases()).hasSizeGreaterThan(1);
+      if (hours > 30) {
+        Instant oldest = Instant.ofEpochMilli(timeline().bases().getFirst().timeMillis());
+        assertThat(Duration.between(oldest, member.now()))
+            .isBetween(hour.multipliedBy(23), hour.multipliedBy(50));
+      }
+    }
+
+    assertThat(bucket.uploadedBases).isBetween(minBases, maxBases);
+    assertThat(timeline().spans()).hasSize(1);
+    assertThat(keysAt(member.store.currentRevision())).isEqualTo(keys(member));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "B"})
+  void featureLevelRises_nextBase_isCompressedAndBothAreRestored(String key) throws IOException {
+    ArchivedStore member = open(1, SECOND, 24);
+    member.featureLevel = FeatureLevel.INITIAL;
+    member.restart(key, ArchivedStore.BASE_INTERVAL, HOUR);
+    member.put("k", "before".repeat(10_000));
+    member.run(70);
+    Base plain = timeline().bases().getLast();
+    List<StoredKeyValue> before = keys(member);
+
+    member.featureLevel = FeatureLevel.COMPRESSED_BASES;
+    member.put("k", "after");
+    member.run(70);
+
+    Base compressed = timeline().bases().getLast();
+    assertThat(plain.name()).doesNotContain(".zst");
+    assertThat(compressed.name()).contains(".db.zst");
+    assertThat(compressed.content().bytes()).isLessThan(plain.content().bytes() / 10);
+    assertThat(keysAt(plain.revision())).isEqualTo(before);
+    assertThat(keysAt(compressed.revision())).isEqualTo(keys(member));
+    assertThat(warnings).isEmpty();
+  }
+
+  @Test
+  void baseMatchesItsChecksumButIsNotCompressed_restore_warnsAndUsesThePreviousOne()
+      throws IOException {
+    ArchivedStore member = archiveRevisionsUpTo(70);
+    Base real = timeline().bases().getLast();
+    byte[] junk = new byte[100];
+    String checksum = HexFormat.of().formatHex(Digests.sha256().digest(junk));
+    var content = new ArchiveObject.Content(checksum, true, "", junk.length, 1L << 40);
+    Base forged =
+        new Base(real.revision(), real.timeMillis() + 1, 1, "h", real.position(), content);
+    Files.write(fileOf(forged), junk);
+
+    assertThat(keysAt(70)).isEqualTo(keys(member));
+    assertThat(warnings).singleElement().asString().contains("cannot be decompressed");
+  }
+
   @Test
   void damagedBase_restore_warnsAndUsesThePreviousOne() throws IOException {
     ArchivedStore member = archiveRevisionsUpTo(70);
@@ -866,7 +947,7 @@ class ArchiveIT implements ArchiveReader.Listener {
     member.run(15);
 
     assertThat(timeline().bases().getLast().revision()).isEqualTo(4);
-    assertThat(reader().pointAt(timeline(), before).revision()).isEqualTo(3);
+    assertThat(reader().times().pointAt(timeline(), before).revision()).isEqualTo(3);
   }
 
   @Test
@@ -892,7 +973,7 @@ class ArchiveIT implements ArchiveReader.Listener {
     member.put("k", "mistake");
     member.run(2);
 
-    assertThatThrownBy(() -> reader().pointAt(timeline(), before))
+    assertThatThrownBy(() -> reader().times().pointAt(timeline(), before))
         .hasMessageContaining("clocks disagree");
   }
 
@@ -936,7 +1017,8 @@ class ArchiveIT implements ArchiveReader.Listener {
     member.apply(batch -> batch.removeLease(7));
     member.run(70);
 
-    assertThat(restore(reader().pointAt(timeline(), whileItExisted), ReadTxn::leases)).hasSize(1);
+    assertThat(restore(reader().times().pointAt(timeline(), whileItExisted), ReadTxn::leases))
+        .hasSize(1);
   }
 
   @Test

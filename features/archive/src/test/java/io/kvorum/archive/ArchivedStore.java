@@ -14,6 +14,7 @@ import io.kvorum.raft.EntryId;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.raft.recovery.TermHistory;
+import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.proto.storage.PublishedSetting;
@@ -64,6 +65,7 @@ final class ArchivedStore implements AutoCloseable {
   List<Member> members = List.of(member("a", "24"));
   boolean isLeader = true;
   boolean hasLeader = true;
+  int featureLevel = FeatureLevel.latest();
   Duration elapsed = Duration.ZERO;
   private long term = 5;
   private final Path temp;
@@ -163,6 +165,7 @@ final class ArchivedStore implements AutoCloseable {
             () -> new PublishedSettings(new SettingsComparison(members)),
             () -> isLeader,
             () -> hasLeader,
+            () -> featureLevel,
             (loop, requirement, callback) -> callback.onReadReady(),
             temp,
             directory.resolve("ages"),
@@ -176,9 +179,8 @@ final class ArchivedStore implements AutoCloseable {
                 compression,
                 Optional.empty(),
                 interval,
-                BASE_INTERVAL,
-                keep,
-                Duration.ZERO),
+                BaseSchedule.every(BASE_INTERVAL),
+                new Retention(keep, Duration.ZERO)),
             sources);
   }
 
@@ -194,6 +196,10 @@ final class ArchivedStore implements AutoCloseable {
   ///
   /// @param key one letter that precedes each object in place of encryption, or empty
   void restart(String key, Duration baseInterval, Duration minAge) {
+    restart(key, BaseSchedule.every(baseInterval), minAge);
+  }
+
+  void restart(String key, BaseSchedule schedule, Duration minAge) {
     terms.add(
         new TermHistory.Position(
             new EntryId(++term, store.appliedIndex() + 1), temp.hashCode() | 1));
@@ -213,9 +219,8 @@ final class ArchivedStore implements AutoCloseable {
                 old.compression(),
                 Optional.of(encryption).filter(it -> !key.isEmpty()),
                 old.interval(),
-                baseInterval,
-                old.retainedBases(),
-                minAge),
+                schedule,
+                new Retention(old.retention().bases(), minAge)),
             sources);
   }
 

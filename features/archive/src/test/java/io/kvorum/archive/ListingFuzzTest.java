@@ -97,9 +97,9 @@ class ListingFuzzTest implements FuzzTarget {
       }
       for (Instant time : List.of(Instant.ofEpochMilli(8), ArchivedStore.START.plusSeconds(30))) {
         try {
-          Timeline.Point point = reader.pointAt(timeline, time);
-          var _ = reader.timeOf(timeline.plan(point.revision(), point));
-        } catch (ArchiveException | ArchiveReader.DamageException _) {
+          Timeline.Point point = reader.times().pointAt(timeline, time);
+          var _ = reader.times().timeOf(timeline.plan(point.revision(), point));
+        } catch (ArchiveException | DamageException _) {
           // rejected
         }
       }
@@ -131,6 +131,7 @@ class ListingFuzzTest implements FuzzTarget {
                 real.settings(),
                 real.isWriter(),
                 real.hasLeader(),
+                real.featureLevel(),
                 real.readBarrier(),
                 real.tempDirectory(),
                 real.agesFile(),

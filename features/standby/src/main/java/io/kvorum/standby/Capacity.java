@@ -2,8 +2,8 @@ package io.kvorum.standby;
 
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.replica.limits.HeapLimits;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.config.Settings;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.Settings;
 import java.util.OptionalLong;
 
 /// Checks that the source's data fits the standby. Each check throws [StallException] with a

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 ///
 /// 1. It checks the source's cluster ID, and that the source's revision is not below the standby's.
 /// 2. It copies a snapshot if the standby has none, or if the source has compacted the revisions
-///    that the standby needs next.
+///    that the standby needs next. It then applies the revisions from the time of the copy.
 /// 3. It opens the watch, and compares all keys before it applies the first event.
 ///
 /// For example, the standby is at revision 500 when the source is restored to 450. If the source is
@@ -132,8 +132,9 @@ final class FollowSession {
     }
     // The watch is opened before the keys are compared, so that any later restore of the source
     // ends it and is noticed.
-    try (SourceWatch opened =
-        new SourceWatch(source, store.currentRevision() + 1, environment.watches())) {
+    try (WatchBuffer buffer = new MemoryWatchBuffer();
+        SourceWatch opened =
+            new SourceWatch(source, store.currentRevision() + 1, environment.watches(), buffer)) {
       watch = Optional.of(opened);
       environment.verification().verifyNow(source, members);
       log.atInfo().addKeyValue("revision", store.currentRevision()).log("following the source");
@@ -192,19 +193,76 @@ final class FollowSession {
       everySecond.runIfDue(this::confirmSource);
       steps.pause();
     }
-    environment.keyDownloads().run(snapshots::copyAll);
+    // A long copy can outlast the source's history, so the revisions that follow the snapshot are
+    // collected as they happen. The watch is older than the snapshot. As long as it stays open, the
+    // source has not been restored, so the two have the same history.
+    try (WatchBuffer buffer = new FileWatchBuffer(environment.tempDirectory());
+        SourceWatch meanwhile = new SourceWatch(source, 0, environment.watches(), buffer)) {
+      environment.keyDownloads().run(snapshots::copyAll);
+      if (meanwhile.isOpen()) {
+        catchUp(meanwhile);
+      }
+    }
+  }
+
+  /// Applies the revisions from the time of a copy, until the standby has reached the source's
+  /// revision as of the latest poll.
+  private void catchUp(SourceWatch meanwhile) {
+    long copiedRevision = store.currentRevision();
+    RevisionBatcher batcher = newBatcher();
+    watch = Optional.of(meanwhile);
+    lastActiveNanos = now();
+    pollRevision();
+    while (store.currentRevision() < polledRevision
+        && steps.record().getPhase() == Phase.FOLLOWING) {
+      everySecond.runIfDue(this::pollRevision);
+      List<WatchResponse> responses = meanwhile.poll(false);
+      if (responses.isEmpty()) {
+        checkWatchActive();
+        steps.pause();
+      }
+      replay(responses.stream().map(it -> after(copiedRevision, it)).toList(), batcher);
+    }
+    watch = Optional.empty();
+    polledRevision = Long.MAX_VALUE;
+  }
+
+  private void pollRevision() {
+    polledRevision = confirmSource().getRevision();
+  }
+
+  /// Throws if the watch has been silent for too long. Call it only if the source has newer
+  /// revisions.
+  private void checkWatchActive() {
+    WatchPolicy policy = environment.watches();
+    if (now() - lastActiveNanos > policy.timeout().toNanos()) {
+      policy.onStalled();
+      throw new StallException("the source's watch has stalled");
+    }
+  }
+
+  /// Returns `response` without the events up to `revision`.
+  private static WatchResponse after(long revision, WatchResponse response) {
+    List<Event> later =
+        response.getEventsList().stream()
+            .dropWhile(event -> event.getKv().getModRevision() <= revision)
+            .toList();
+    return response.toBuilder().clearEvents().addAllEvents(later).build();
+  }
+
+  private RevisionBatcher newBatcher() {
+    return new RevisionBatcher(
+        store.currentRevision() + 1,
+        environment.limits().chunkBytes(),
+        environment.capacity(),
+        RevisionBatcher.Origin.WATCH,
+        steps::propose);
   }
 
   /// Runs the main loop. Each iteration applies the events that have arrived, advances a promotion,
   /// and does the periodic work that is due.
   private SessionEnd follow(SourceWatch events) {
-    RevisionBatcher batcher =
-        new RevisionBatcher(
-            store.currentRevision() + 1,
-            environment.limits().chunkBytes(),
-            environment.capacity(),
-            RevisionBatcher.Origin.WATCH,
-            steps::propose);
+    RevisionBatcher batcher = newBatcher();
     DutyCycle everyTenSeconds = new DutyCycle(Duration.ofSeconds(10), environment.nanoClock());
     VerificationSchedule verification = environment.verification();
     // The initial verification has applied a step, so the record already includes every request
@@ -266,18 +324,16 @@ final class FollowSession {
   /// and compactions. It also ends the session if the source has newer revisions, but the watch has
   /// been silent for too long.
   private void pollRevisionAndLeases() {
-    WatchPolicy policy = environment.watches();
     boolean hasCaughtUp = store.currentRevision() >= polledRevision;
-    polledRevision = confirmSource().getRevision();
+    pollRevision();
     if (hasCaughtUp) {
       lastActiveNanos = now();
-      if (policy.onCaughtUp()) {
+      if (environment.watches().onCaughtUp()) {
         shouldReopenWatch = true;
         return;
       }
-    } else if (now() - lastActiveNanos > policy.timeout().toNanos()) {
-      policy.onStalled();
-      throw new StallException("the source's watch has stalled");
+    } else {
+      checkWatchActive();
     }
     if (isPromoting()) {
       findPromotionError();

@@ -6,47 +6,35 @@ import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.WatchSpec;
 import io.kvorum.proto.etcd.WatchResponse;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 
 /// One watch of all keys on the source. It is never resumed, because the source may have been
 /// restored while the stream was down.
 ///
-/// A thread of the client puts the responses in a bounded buffer, from which the `standby` thread
-/// takes them. If the buffer is full, the client's thread blocks, which applies backpressure to the
-/// source.
+/// A thread of the client puts the responses in a [WatchBuffer], from which the `standby` thread
+/// takes them.
 final class SourceWatch implements AutoCloseable {
-  /// The size of the buffer. It lets events keep arriving while a step is being committed, so that
-  /// the next step can batch them. A larger response is admitted once the buffer is empty.
-  private static final int BUFFER_BYTES = 4 << 20;
-
-  /// The memory that is charged for each response and each event, besides its encoded size. Without
-  /// it, any number of empty responses would fit in the buffer.
-  private static final int MESSAGE_OVERHEAD_BYTES = 64;
-
-  private final BlockingQueue<WatchResponse> responses = new LinkedBlockingQueue<>();
-  private final Semaphore capacity = new Semaphore(BUFFER_BYTES);
-
   /// Completes when the first response arrives, or when the stream ends without one.
   private final CompletableFuture<Boolean> created = new CompletableFuture<>();
 
   private final CompletableFuture<WatchResponse> stream;
   private final SourceCluster source;
   private final WatchPolicy policy;
+  private final WatchBuffer buffer;
 
   /// Opens the watch, and waits until the source has created it.
-  SourceWatch(SourceCluster source, long fromRevision, WatchPolicy policy) {
+  ///
+  /// @param fromRevision the first revision, or 0 for the source's next one
+  /// @param buffer must stay open until the watch has been closed
+  SourceWatch(SourceCluster source, long fromRevision, WatchPolicy policy, WatchBuffer buffer) {
+    this.buffer = buffer;
     this.source = source;
     this.policy = policy;
-    var request = WatchSpec.of(RequestRange.all()).from(fromRevision).request().toBuilder();
+    var request =
+        WatchSpec.of(RequestRange.all()).request().toBuilder().setStartRevision(fromRevision);
     this.stream =
         source
             .client()
@@ -71,41 +59,30 @@ final class SourceWatch implements AutoCloseable {
     }
   }
 
-  /// Buffers a response, and blocks while the buffer is full. Runs on a thread of the client.
+  /// Buffers a response. Runs on a thread of the client.
   private void add(WatchResponse response) {
     created.complete(true);
-    capacity.acquireUninterruptibly(cost(response));
-    responses.add(response);
+    buffer.add(response);
   }
 
-  private static int cost(WatchResponse response) {
-    long overhead = (1L + response.getEventsCount()) * MESSAGE_OVERHEAD_BYTES;
-    return (int) Math.min(BUFFER_BYTES, response.getSerializedSize() + overhead);
-  }
-
-  /// Returns the responses that have arrived, after waiting briefly for the first if `mayWait`.
+  /// [Takes][WatchBuffer#take] the next responses, and throws if none is left and none can come.
   List<WatchResponse> poll(boolean mayWait) {
-    List<WatchResponse> taken = new ArrayList<>();
-    try {
-      long waitNanos = mayWait ? StepProposer.POLL_INTERVAL.toNanos() : 0;
-      Optional.ofNullable(responses.poll(waitNanos, TimeUnit.NANOSECONDS)).ifPresent(taken::add);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new CancellationException();
-    }
-    responses.drainTo(taken);
-    taken.forEach(response -> capacity.release(cost(response)));
+    List<WatchResponse> taken = buffer.take(mayWait);
     if (taken.isEmpty()) {
       checkOpen();
     }
     return taken;
   }
 
+  boolean isOpen() {
+    return !stream.isDone();
+  }
+
   /// Throws if the stream has ended. If the cause was a response that was too large, this throws
   /// [CancellationException], so that a new session starts without reporting a problem, and asks
   /// for fragments.
   void checkOpen() {
-    if (!stream.isDone()) {
+    if (isOpen()) {
       return;
     }
     try {
@@ -130,6 +107,5 @@ final class SourceWatch implements AutoCloseable {
   @Override
   public void close() {
     stream.cancel(false);
-    capacity.release(BUFFER_BYTES); // unblocks a thread that is waiting in add()
   }
 }

@@ -12,12 +12,12 @@ import io.kvorum.replica.proto.command.StandbyStep;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.replica.proto.storage.StandbyRecord;
 import io.kvorum.replica.state.ClusterState;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.MemberConfig.Discovery.ClientConfig;
 import io.kvorum.server.feature.MemberContext;
 import io.kvorum.server.feature.MemberExtension;
 import io.kvorum.server.feature.TaskScope;
 import io.kvorum.server.member.StartupException;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.config.MemberConfig.Discovery.ClientConfig;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -120,7 +120,8 @@ final class Standby implements MemberExtension {
     try {
       if (!begin()) {
         throw new StartupException(
-            "--standby-of: this cluster has data of its own; a standby starts from empty data directories");
+            "--standby-of: this cluster has data of its own; a standby starts from empty data"
+                + " directories");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

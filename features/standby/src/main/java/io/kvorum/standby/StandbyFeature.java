@@ -1,31 +1,31 @@
 package io.kvorum.standby;
 
-import static io.kvorum.server.member.config.Comparison.BY_VALUE;
-import static io.kvorum.server.member.config.Comparison.NOT_COMPARED;
-import static io.kvorum.server.member.config.SettingType.BOOL;
-import static io.kvorum.server.member.config.SettingType.LIST;
-import static io.kvorum.server.member.config.SettingType.PATH;
-import static io.kvorum.server.member.config.SettingType.TEXT;
-import static io.kvorum.server.pipeline.api.AuditPolicy.ALWAYS;
-import static io.kvorum.server.pipeline.api.AuditPolicy.IF_DENIED;
-import static io.kvorum.server.pipeline.api.MethodAuthPolicy.ANY_USER;
-import static io.kvorum.server.pipeline.api.MethodAuthPolicy.ROOT_MUTATION;
-import static io.kvorum.server.pipeline.api.RpcTable.Trait.CRITICAL;
-import static io.kvorum.server.pipeline.api.RpcTable.Trait.CURRENT_TOKEN;
-import static io.kvorum.server.pipeline.api.RpcTable.Trait.WITHOUT_USERS;
+import static io.kvorum.server.config.Comparison.BY_VALUE;
+import static io.kvorum.server.config.Comparison.NOT_COMPARED;
+import static io.kvorum.server.config.SettingType.BOOL;
+import static io.kvorum.server.config.SettingType.LIST;
+import static io.kvorum.server.config.SettingType.PATH;
+import static io.kvorum.server.config.SettingType.TEXT;
+import static io.kvorum.server.rpc.AuditPolicy.ALWAYS;
+import static io.kvorum.server.rpc.AuditPolicy.IF_DENIED;
+import static io.kvorum.server.rpc.MethodAuthPolicy.ANY_USER;
+import static io.kvorum.server.rpc.MethodAuthPolicy.ROOT_MUTATION;
+import static io.kvorum.server.rpc.RpcTable.Trait.CRITICAL;
+import static io.kvorum.server.rpc.RpcTable.Trait.CURRENT_TOKEN;
+import static io.kvorum.server.rpc.RpcTable.Trait.WITHOUT_USERS;
 
 import com.google.protobuf.MessageLite;
 import io.kvorum.proto.standby.PromoteRequest;
+import io.kvorum.server.audit.AuditDetails;
+import io.kvorum.server.config.ConnectionResolver;
+import io.kvorum.server.config.MemberConfig.Discovery.ClientConfig;
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.SettingValues;
+import io.kvorum.server.config.Settings;
 import io.kvorum.server.feature.Feature;
 import io.kvorum.server.feature.ServerExtension;
 import io.kvorum.server.health.DiagnosticCheck;
-import io.kvorum.server.member.config.ConnectionResolver;
-import io.kvorum.server.member.config.MemberConfig.Discovery.ClientConfig;
-import io.kvorum.server.member.config.Setting;
-import io.kvorum.server.member.config.SettingValues;
-import io.kvorum.server.member.config.Settings;
-import io.kvorum.server.pipeline.api.RpcTable;
-import io.kvorum.server.pipeline.audit.AuditDetails;
+import io.kvorum.server.rpc.RpcTable;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -76,7 +76,8 @@ public record StandbyFeature(Supplier<StandbyLimits> limits) implements Feature 
           BOOL,
           "false",
           BY_VALUE,
-          "Let a standby replace its copy if the source has compacted revisions that it lacks. Any writes that the source has lost are then lost on the standby too.");
+          "Let a standby replace its copy if the source has compacted revisions that it lacks. Any"
+              + " writes that the source has lost are then lost on the standby too.");
 
   public StandbyFeature() {
     this(() -> StandbyLimits.DEFAULT);

@@ -20,8 +20,8 @@ import io.kvorum.replica.state.RevisionBump;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.Reply;
 import io.kvorum.server.pipeline.ServiceContext;
-import io.kvorum.server.pipeline.api.MethodAuthPolicy;
-import io.kvorum.server.pipeline.api.RpcTable;
+import io.kvorum.server.rpc.MethodAuthPolicy;
+import io.kvorum.server.rpc.RpcTable;
 import java.util.Optional;
 
 /// Serves `kvorum.v1.Standby`, and intercepts the calls to other services that a standby cannot

@@ -209,9 +209,12 @@ final class ScriptedSource {
 
       @Override
       public void sendMessage(ReqT request) {
-        if (request instanceof WatchRequest) {
-          watch = this::send;
-          isWatched = true;
+        if (request instanceof WatchRequest opened) {
+          // The watch that accompanies a copy names no revision, and stays silent.
+          if (opened.getCreateRequest().getStartRevision() > 0) {
+            watch = this::send;
+            isWatched = true;
+          }
           send(WatchResponse.newBuilder().setCreated(true).build());
         } else {
           send(respond(request));

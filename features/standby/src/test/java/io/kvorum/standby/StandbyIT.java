@@ -11,6 +11,14 @@ import static io.kvorum.standby.StandbyFixture.verify;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
 import io.kvorum.admin.client.AdminClient;
 import io.kvorum.client.core.Delete;
 import io.kvorum.client.core.Op;
@@ -25,9 +33,11 @@ import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.proto.standby.PromoteRequest.Action;
 import io.kvorum.proto.standby.StandbyStatus.Phase;
 import io.kvorum.server.RunningMember;
+import io.kvorum.server.ServerHooks;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -95,6 +105,57 @@ class StandbyIT {
     eventually(() -> assertThat(standby.lease().list().join().getLeasesList()).isEmpty());
     assertThat(new AdminClient(standby).doctor().join().getFindingsList())
         .anyMatch(finding -> finding.getMessage().contains("last found equal to the source's"));
+  }
+
+  @Test
+  void source_compactsPastItsSnapshotDuringTheCopy_standbyFollowsWithEveryRevision()
+      throws Exception {
+    CompletableFuture<Void> sent = new CompletableFuture<>();
+    CompletableFuture<Void> compacted = new CompletableFuture<>();
+    fixture.source.stop();
+    fixture.source.launch(builder -> builder.hooks(holdSnapshots(sent, compacted)));
+    fixture.source.server();
+    fixture.primary = fixture.connect(fixture.source);
+    fixture.put("k", "in the snapshot");
+    RpcClient standby = fixture.connect(fixture.startStandby("standby"));
+    sent.join();
+
+    writeHistory("meanwhile");
+    var _ = fixture.primary.kv().compact(revision(fixture.primary)).join();
+    compacted.complete(null);
+
+    fixture.awaitCaughtUp(standby);
+    fixture.put("k", "after the copy");
+    fixture.awaitCaughtUp(standby);
+    assertThat(verify(standby)).isEmpty();
+  }
+
+  /// Completes `sent` when a snapshot has been sent, and ends its call only after `released`.
+  private static ServerHooks holdSnapshots(
+      CompletableFuture<Void> sent, CompletableFuture<Void> released) {
+    ServerInterceptor holder =
+        new ServerInterceptor() {
+          @Override
+          public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
+              ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
+            var held =
+                new SimpleForwardingServerCall<>(call) {
+                  @Override
+                  public void close(Status status, Metadata trailers) {
+                    var _ = released.thenRun(() -> call.close(status, trailers));
+                    sent.complete(null);
+                  }
+                };
+            boolean isSnapshot = "Snapshot".equals(call.getMethodDescriptor().getBareMethodName());
+            return next.startCall(isSnapshot ? held : call, headers);
+          }
+        };
+    return new ServerHooks() {
+      @Override
+      public ServerServiceDefinition decorate(ServerServiceDefinition service) {
+        return ServerInterceptors.intercept(service, holder);
+      }
+    };
   }
 
   @Test

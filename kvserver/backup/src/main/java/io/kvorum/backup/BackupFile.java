@@ -1,5 +1,6 @@
 package io.kvorum.backup;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
@@ -30,6 +31,9 @@ import java.util.zip.CRC32C;
 public final class BackupFile implements AutoCloseable {
   /// A row of the `meta` bucket that etcd ignores.
   static final String INCARNATION_KEY = "kvorumIncarnation";
+
+  private static final ByteString ZSTD_MAGIC = ByteString.fromHex("28b52ffd");
+  private static final ByteString AGE_MAGIC = ByteString.copyFromUtf8("age-encryption.org/");
 
   private static final int DIGEST_BYTES = 32;
   private static final int SECTOR_BYTES = 512; // the size without the digest is a multiple of this
@@ -68,6 +72,7 @@ public final class BackupFile implements AutoCloseable {
     FileChannel file = FileChannel.open(path, StandardOpenOption.READ);
     CompletableFuture<Void> digest = CompletableFuture.completedFuture(null);
     try {
+      rejectIfPacked(file);
       boolean hasDigest = file.size() % SECTOR_BYTES == DIGEST_BYTES;
       long bytes = hasDigest ? file.size() - DIGEST_BYTES : file.size();
       if (!hasDigest && policy == DigestPolicy.REQUIRED) {
@@ -84,6 +89,21 @@ public final class BackupFile implements AutoCloseable {
       file.close();
       join(digest); // a digest mismatch would be the root cause
       throw failure;
+    }
+  }
+
+  /// Recognizes a base that was copied from an archive, which would otherwise be called corrupt.
+  private static void rejectIfPacked(FileChannel file) throws IOException {
+    ByteBuffer head = ByteBuffer.allocate((int) Math.min(file.size(), AGE_MAGIC.size()));
+    readFully(file, head, 0);
+    ByteString start = ByteString.copyFrom(head);
+    if (start.startsWith(ZSTD_MAGIC)) {
+      throw new CorruptBackupException(
+          "the file is compressed; pass it through `zstd --decompress` first");
+    }
+    if (start.startsWith(AGE_MAGIC)) {
+      throw new CorruptBackupException(
+          "the file is encrypted; pass it through `age --decrypt` first");
     }
   }
 

@@ -1,6 +1,7 @@
 package io.kvorum.backup;
 
 import io.kvorum.common.FileOperations;
+import io.kvorum.common.Threads;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
@@ -188,15 +189,19 @@ public record BackupRestore(
     long compacted =
         revisionBump == 0 ? backup.compactedRevision() : backup.latestRevision() + revisionBump;
     IntSummaryStatistics keySizes = new IntSummaryStatistics();
-    try (MvccStore store =
-        StoreRestorer.create(
-            directory.database(),
-            storeOptions(directory),
-            backup,
-            new StoreRestorer.Revisions(compacted, lastRevision),
-            RESTORED_ENTRY_ID.index(),
-            progress,
-            keySizes)) {
+    try (BackgroundRead<Long> fingerprint =
+            new BackgroundRead<>(
+                Threads.threadPerTask("fingerprint-backup"),
+                () -> backup.fingerprint(compacted, lastRevision));
+        MvccStore store =
+            StoreRestorer.create(
+                directory.database(),
+                storeOptions(directory),
+                backup,
+                new StoreRestorer.Revisions(compacted, lastRevision),
+                RESTORED_ENTRY_ID.index(),
+                progress,
+                keySizes)) {
       if (keySizes.getMax() > RequestSizes.DEFAULT_MAX_KEY_BYTES) {
         warnings.accept(
             "the backup has keys of up to %d bytes; they are restored, but writing them again requires --max-key-bytes=%d on every member"
@@ -208,8 +213,7 @@ public record BackupRestore(
       }
       ApplyBatch batch = store.newBatch();
       // Drop the backup's alarms, which refer to members of another cluster.
-      ClusterState.bootstrap(
-          batch, bootstrapInfo.members(), backup.fingerprint(compacted, lastRevision));
+      ClusterState.bootstrap(batch, bootstrapInfo.members(), fingerprint.get());
       batch.commit(RESTORED_ENTRY_ID.index(), RESTORED_ENTRY_ID.term());
       return store.currentRevision();
     }

@@ -25,13 +25,23 @@ public final class BackupVerifier {
   ///
   /// @throws CorruptBackupException if the file is corrupt; the message gives the location
   public static BackupSummary verify(Path path, DigestPolicy policy) throws IOException {
+    return verify(path, policy, ByteProgress.IGNORED);
+  }
+
+  /// Like [#verify(Path, DigestPolicy)], and reports its progress after every row.
+  public static BackupSummary verify(Path path, DigestPolicy policy, ByteProgress progress)
+      throws IOException {
     try (BackupFile file = BackupFile.open(path, policy)) {
-      file.awaitDigestCheck();
-      return new BackupVerifier(file).summarize();
+      try {
+        return new BackupVerifier(file).summarize(progress);
+      } finally {
+        file.awaitDigestCheck(); // a mismatch is the root cause of any other failure
+      }
     }
   }
 
-  BackupSummary summarize() throws CorruptBackupException {
+  BackupSummary summarize(ByteProgress progress) throws CorruptBackupException {
+    long readBytes = 0;
     String keyBucket = BackupFile.bucketName(Bucket.KEY);
     boolean hasRepeatedRevisions = false;
     for (String bucket : file.buckets()) {
@@ -40,6 +50,8 @@ public final class BackupVerifier {
       while (rows.next()) {
         hash.update(rows.key());
         hash.update(rows.value());
+        readBytes += BoltFormat.ELEMENT_BYTES + rows.key().length + rows.value().length;
+        progress.report(readBytes, file.bytes());
         if (bucket.equals(keyBucket)) {
           count(validator.next(rows.key(), rows.value()));
         }

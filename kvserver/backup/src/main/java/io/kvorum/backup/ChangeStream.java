@@ -3,8 +3,6 @@ package io.kvorum.backup;
 import io.kvorum.common.Threads;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
@@ -17,24 +15,12 @@ final class ChangeStream implements AutoCloseable {
   private final RevisionSequenceValidator validator;
   private final ExecutorService decoder =
       Executors.newSingleThreadExecutor(Threads.factory("decode-backup"));
-  private CompletableFuture<List<StoredChange>> prefetched;
+  private BackgroundRead<List<StoredChange>> prefetched;
 
   ChangeStream(BackupFile file) throws CorruptBackupException {
     this.rows = file.changes();
     this.validator = new RevisionSequenceValidator(file.compactedRevision());
-    this.prefetched = prefetch();
-  }
-
-  private CompletableFuture<List<StoredChange>> prefetch() {
-    return CompletableFuture.supplyAsync(
-        () -> {
-          try {
-            return decode();
-          } catch (CorruptBackupException e) {
-            throw new CompletionException(e);
-          }
-        },
-        decoder);
+    this.prefetched = new BackgroundRead<>(decoder, this::decode);
   }
 
   private List<StoredChange> decode() throws CorruptBackupException {
@@ -49,17 +35,9 @@ final class ChangeStream implements AutoCloseable {
 
   /// Returns the next chunk of changes in order, or an empty list at the end.
   List<StoredChange> next() throws CorruptBackupException {
-    List<StoredChange> chunk;
-    try {
-      chunk = prefetched.join();
-    } catch (CompletionException e) {
-      if (e.getCause() instanceof CorruptBackupException corruption) {
-        throw corruption;
-      }
-      throw e;
-    }
+    List<StoredChange> chunk = prefetched.get();
     if (!chunk.isEmpty()) {
-      prefetched = prefetch();
+      prefetched = new BackgroundRead<>(decoder, this::decode);
     }
     return chunk;
   }

@@ -35,7 +35,8 @@ import java.util.stream.Stream;
 /// next to the backup file.
 ///
 /// @param logDirectory the Raft log directory, if it is outside the data directory
-public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
+public record OfflineBackup(
+    Path dataDirectory, Optional<Path> logDirectory, ByteProgress progress) {
   private static final String LOST_LOG_REMEDY =
       ". If the log is lost, 'kvorum snapshot save --without-log' saves the database alone";
 
@@ -46,6 +47,10 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
   /// closed.
   private static final Set<String> EXCLUDED_ENTRIES =
       Set.of("LOCK", "tmp", "wal", DataDirectory.LOST_AND_FOUND, "importing");
+
+  public OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
+    this(dataDirectory, logDirectory, ByteProgress.IGNORED);
+  }
 
   /// Durably writes the backup, renaming it into place only when it is complete.
   ///
@@ -83,6 +88,7 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
       throw new DataDirectoryException(
           "cannot save a backup inside the member's data or WAL directory: " + parent);
     }
+    progress.report(0, 0);
     Path scratch = Files.createTempDirectory(parent, "kvorum-save-");
     try {
       Path lock = memberDirectory.resolve("LOCK");
@@ -158,7 +164,7 @@ public record OfflineBackup(Path dataDirectory, Optional<Path> logDirectory) {
       throw new DataDirectoryException(
           "the member in " + dataDirectory + " has not received any data yet");
     }
-    new OnlineBackupSource(store, tempDirectory).writeTo(file);
+    new OnlineBackupSource(store, tempDirectory).writeTo(file, progress);
     return store.currentRevision();
   }
 

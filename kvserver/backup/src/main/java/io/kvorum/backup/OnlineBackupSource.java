@@ -69,6 +69,10 @@ public final class OnlineBackupSource {
   /// digest is appended to the content, as `etcdctl snapshot save` does. Nothing is left behind on
   /// failure.
   public void writeTo(Path file) throws IOException {
+    writeTo(file, ByteProgress.IGNORED);
+  }
+
+  void writeTo(Path file, ByteProgress progress) throws IOException {
     Path directory = Objects.requireNonNull(file.toAbsolutePath().getParent());
     TargetDisk disk = new TargetDisk(directory);
     disk.checkUsableSpace(DiskBudget.backupBytes(store.sizeBytes()));
@@ -76,7 +80,7 @@ public final class OnlineBackupSource {
         PrivateFiles.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       try {
         OutputStream out = IncrementalSync.newOutputStream(channel);
-        ByteString digest = sendTo(new FileTarget(out, disk));
+        ByteString digest = sendTo(new FileTarget(out, disk, progress));
         digest.writeTo(out);
         out.flush();
         channel.force(true);
@@ -99,15 +103,34 @@ public final class OnlineBackupSource {
     }
   }
 
-  private record FileTarget(OutputStream out, TargetDisk disk) implements Target {
+  private static final class FileTarget implements Target {
+    private final OutputStream out;
+    private final TargetDisk disk;
+    private final ByteProgress progress;
+    private long writtenBytes;
+    private long totalBytes;
+
+    FileTarget(OutputStream out, TargetDisk disk, ByteProgress progress) {
+      this.out = out;
+      this.disk = disk;
+      this.progress = progress;
+    }
+
     @Override
     public void checkAborted() throws IOException {
       disk.checkUsableSpace(DiskBudget.BACKUP_RESERVE_BYTES);
+      progress.report(writtenBytes, totalBytes);
+    }
+
+    @Override
+    public void begin(long sizeBytes, String version) {
+      totalBytes = sizeBytes;
     }
 
     @Override
     public void writeChunk(ByteString chunk) throws IOException {
       chunk.writeTo(out);
+      writtenBytes += chunk.size();
     }
   }
 

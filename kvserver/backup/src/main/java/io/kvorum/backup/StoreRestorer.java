@@ -1,5 +1,7 @@
 package io.kvorum.backup;
 
+import io.kvorum.common.DiskBudget;
+import io.kvorum.common.FileOperations;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.BulkLoader;
 import io.kvorum.mvcc.KeyRange;
@@ -60,9 +62,11 @@ public final class StoreRestorer {
       IntConsumer keySizes)
       throws CorruptBackupException {
     MvccStore store = MvccStore.open(directory, options);
-    try {
-      restoreKeys(
-          file, new BulkLoader(store, revisions.compacted()), revisions, progress, keySizes);
+    try (BulkLoader loader = new BulkLoader(store, revisions.compacted(), progress)) {
+      if (FileOperations.usableBytes(directory) >= DiskBudget.sortedRestoreBytes(file.bytes())) {
+        loader.sortKeysIn(directory.resolve("keys.sort"));
+      }
+      restoreKeys(file, loader, revisions, keySizes);
       StoreRestorer restorer = new StoreRestorer(store);
       BackupContents contents = new BackupContents(file);
       contents.forEachLease(grantIndex, restorer::restoreLease);
@@ -79,13 +83,8 @@ public final class StoreRestorer {
   }
 
   private static void restoreKeys(
-      BackupFile file,
-      BulkLoader loader,
-      Revisions revisions,
-      LongConsumer progress,
-      IntConsumer keySizes)
+      BackupFile file, BulkLoader loader, Revisions revisions, IntConsumer keySizes)
       throws CorruptBackupException {
-    long bytes = 0;
     try (ChangeStream changes = new ChangeStream(file)) {
       for (List<StoredChange> chunk = changes.next(); !chunk.isEmpty(); chunk = changes.next()) {
         for (StoredChange change : chunk) {
@@ -103,9 +102,7 @@ public final class StoreRestorer {
             loader.restore(change.kv());
           }
           keySizes.accept(change.kv().key().size());
-          bytes += change.kv().key().size() + change.kv().value().size();
         }
-        progress.accept(bytes);
       }
     }
     loader.finish();

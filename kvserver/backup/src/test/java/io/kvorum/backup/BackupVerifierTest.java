@@ -11,10 +11,13 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Reads intact and corrupt files built according to spec/snapshot-file.md.
@@ -114,6 +117,27 @@ class BackupVerifierTest {
         .hasMessage("snapshot missing hash but --skip-hash-check=false");
     assertThat(BackupVerifier.verify(file, DigestPolicy.CHECKED_IF_PRESENT).revision())
         .isEqualTo(300);
+  }
+
+  @ParameterizedTest
+  @EnumSource(DigestPolicy.class)
+  void compressedBase_verified_namesTheCommandThatUnpacksIt(DigestPolicy policy) throws Exception {
+    byte[] zstdMagic = HexFormat.of().parseHex("28b52ffd");
+    Path file = write(Arrays.copyOf(zstdMagic, 512 + DIGEST_BYTES)); // as if it had a digest
+
+    assertThatThrownBy(() -> BackupVerifier.verify(file, policy))
+        .isInstanceOf(CorruptBackupException.class)
+        .hasMessage("the file is compressed; pass it through `zstd --decompress` first");
+  }
+
+  @ParameterizedTest
+  @EnumSource(DigestPolicy.class)
+  void encryptedBase_verified_namesTheCommandThatDecryptsIt(DigestPolicy policy) throws Exception {
+    Path file = write(ascii("age-encryption.org/v1\n-> X25519 "));
+
+    assertThatThrownBy(() -> BackupVerifier.verify(file, policy))
+        .isInstanceOf(CorruptBackupException.class)
+        .hasMessage("the file is encrypted; pass it through `age --decrypt` first");
   }
 
   @Test

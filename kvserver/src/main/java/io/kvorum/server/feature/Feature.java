@@ -1,9 +1,9 @@
 package io.kvorum.server.feature;
 
+import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.SettingValues;
 import io.kvorum.server.health.DiagnosticCheck;
-import io.kvorum.server.member.config.Setting;
-import io.kvorum.server.member.config.SettingValues;
-import io.kvorum.server.pipeline.api.RpcTable;
+import io.kvorum.server.rpc.RpcTable;
 import java.util.List;
 
 /// A capability that a program adds to the server. Implementations are immutable, so any number of

@@ -9,13 +9,13 @@ import io.kvorum.replica.peer.PeerBroadcaster;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.state.ClusterState;
+import io.kvorum.server.admission.MemoryLedger;
+import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.health.ClusterMonitor;
 import io.kvorum.server.health.ClusterReport;
 import io.kvorum.server.health.Findings;
 import io.kvorum.server.health.metrics.Meters;
-import io.kvorum.server.member.config.MemberConfig;
 import io.kvorum.server.pipeline.ServiceContext;
-import io.kvorum.server.pipeline.admission.ClientBudget;
 import io.kvorum.server.service.auth.AuthService;
 import io.kvorum.server.service.watch.WatchService;
 import java.util.List;
@@ -23,7 +23,7 @@ import java.util.List;
 /// Everything that a feature can reach of a member. Thread-safe.
 public interface MemberContext {
   /// The components that know the clients' connections, watches, and passwords.
-  record Clients(ClientBudget budget, WatchService watches, AuthService auth) {}
+  record Clients(MemoryLedger ledger, WatchService watches, AuthService auth) {}
 
   /// The member's place in the cluster, below authorization and admission control.
   interface ReplicatedLog {

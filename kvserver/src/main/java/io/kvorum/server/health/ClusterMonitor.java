@@ -1,5 +1,6 @@
 package io.kvorum.server.health;
 
+import io.kvorum.raft.membership.MemberId;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
@@ -54,6 +55,14 @@ public final class ClusterMonitor {
   public OptionalInt failureTolerance() {
     QuorumStatus latest = quorum;
     return latest == null ? OptionalInt.empty() : OptionalInt.of(latest.failureTolerance());
+  }
+
+  /// Returns whether the latest poll found a voter to be [behind][QuorumStatus#behind].
+  public boolean isBehind(MemberId voter) {
+    QuorumStatus latest = quorum;
+    return latest != null
+        && latest.behind().stream()
+            .anyMatch(it -> it.getHealth().getMember().getId() == voter.value());
   }
 
   /// Returns the number of voters that the failure tolerance refers to.

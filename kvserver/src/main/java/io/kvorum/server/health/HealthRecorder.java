@@ -2,7 +2,7 @@ package io.kvorum.server.health;
 
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.maintenance.AutomaticActions;
-import io.kvorum.server.pipeline.admission.Refusals;
+import io.kvorum.server.admission.Refusals;
 import io.kvorum.server.transport.tls.Tls;
 import java.time.Duration;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.kvorum.server.health;
 
-import static io.kvorum.server.member.config.Settings.ELECTION_TIMEOUT;
-import static io.kvorum.server.member.config.Settings.LEADER_PRIORITY;
-import static io.kvorum.server.member.config.Settings.UNSAFE_NO_FSYNC;
+import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.Settings.LEADER_PRIORITY;
+import static io.kvorum.server.config.Settings.UNSAFE_NO_FSYNC;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kvorum.mvcc.MvccStore;
@@ -10,6 +10,7 @@ import io.kvorum.proto.health.MemberHealth;
 import io.kvorum.proto.health.MemberRef;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.raft.snapshot.SnapshotProgress;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.data.DiskMonitor;
 import io.kvorum.replica.data.DiskSpace;
@@ -23,9 +24,10 @@ import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.replica.proto.peer.HealthReportRequest;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.state.ClusterState;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.lifecycle.ServerState;
-import io.kvorum.server.pipeline.admission.Refusals;
+import io.kvorum.server.admission.Refusals;
+import io.kvorum.server.config.AutoCompaction;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.transport.tls.Tls;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -65,6 +67,7 @@ public final class HealthReporter {
       DiskSpaceMonitor diskSpace,
       PeerConnectionTracker connections,
       LeadershipTransferManager transfers,
+      Supplier<Optional<SnapshotProgress>> incomingSnapshot,
       BooleanSupplier rejectsGrowth,
       Consumer<HealthReport.Builder> others,
       InstantSource clock) {}
@@ -183,6 +186,7 @@ public final class HealthReporter {
         .downloadNanos()
         .ifPresent(
             nanos -> report.getBackupsBuilder().setDownloadAgeMillis(recorder.millisSince(nanos)));
+    sources.incomingSnapshot().get().ifPresent(snapshot -> SnapshotStatus.addTo(report, snapshot));
     sources.others().accept(report);
     return report.build();
   }
@@ -247,7 +251,7 @@ public final class HealthReporter {
         .setCompactRevision(Math.max(0, store.compactedRevision()))
         .setUncompactedMillis(recorder.millisSince(progress.compactionNanos()))
         .setSizeBytes(store.historyBytes())
-        .setAutoCompaction(!(config.compaction() instanceof MemberConfig.AutoCompaction.Off));
+        .setAutoCompaction(!(config.compaction() instanceof AutoCompaction.Off));
   }
 
   private Optional<HealthReport.Certificates> certificates(Tls tls) {

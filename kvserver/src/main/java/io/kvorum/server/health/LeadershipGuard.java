@@ -3,8 +3,8 @@ package io.kvorum.server.health;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.LeadershipTransferManager;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.config.Settings;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.Settings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

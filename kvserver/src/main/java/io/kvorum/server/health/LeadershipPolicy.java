@@ -7,7 +7,7 @@ import io.kvorum.proto.health.MemberHealth.Role;
 import io.kvorum.proto.health.MemberRef;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.proto.peer.HealthReport;
-import io.kvorum.server.member.lifecycle.ServerState;
+import io.kvorum.server.lifecycle.ServerState;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.HashMap;

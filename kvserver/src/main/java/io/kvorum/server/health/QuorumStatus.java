@@ -5,7 +5,7 @@ import io.kvorum.replica.proto.peer.HealthReport;
 import java.util.List;
 
 /// Whether the cluster has a quorum, and how many more voters can fail. A voter is available if it
-/// responds and its disk is not stalled.
+/// could acknowledge a write now: it responds, its disk is not stalled, and it is not [#behind].
 ///
 /// A member cannot distinguish peers that are down from peers that it is cut off from. It therefore
 /// declares the quorum lost only if the unreachable voters could not form one without it.
@@ -32,7 +32,27 @@ public record QuorumStatus(ClusterReport voting) {
   }
 
   public List<HealthReport> available() {
-    return voting.reports().stream().filter(report -> !isStalled(report)).toList();
+    return voting.reports().stream()
+        .filter(report -> !isStalled(report) && !isBehind(report))
+        .toList();
+  }
+
+  /// Returns the voters that have to catch up before they can acknowledge a new entry, such as one
+  /// that is receiving a snapshot. The commit index shows that, because a follower's never passes
+  /// the end of its log. A voter that is only slow to apply entries still acknowledges them.
+  ///
+  /// During an election, nobody is behind, because the leader may have failed before it could
+  /// announce its last commit.
+  public List<HealthReport> behind() {
+    return voting.reports().stream()
+        .filter(report -> !isStalled(report) && isBehind(report))
+        .toList();
+  }
+
+  private boolean isBehind(HealthReport report) {
+    return report.getRaft().getCommitIndex()
+            < voting.max(it -> it.getRaft().getEarlierCommitIndex())
+        && voting.reports().stream().anyMatch(it -> it.getRaft().getLeaderId() != 0);
   }
 
   public List<HealthReport> stalled() {
@@ -47,12 +67,17 @@ public record QuorumStatus(ClusterReport voting) {
     if (available().size() >= size()) {
       return State.HELD;
     }
-    boolean hasLeader =
-        voting.reports().stream().anyMatch(report -> report.getHealth().getRole() == Role.LEADER);
-    if (hasLeader && stalled().isEmpty()) {
+    if (stalled().isEmpty() && voting.reports().stream().anyMatch(this::leadsAQuorum)) {
       return State.HELD_BY_LEADER;
     }
     return voting.unreachable().size() >= size() ? State.UNKNOWN : State.LOST;
+  }
+
+  /// A voter that is behind keeps a leader in office, but cannot help it to commit.
+  private boolean leadsAQuorum(HealthReport report) {
+    HealthReport.Raft raft = report.getRaft();
+    return report.getHealth().getRole() == Role.LEADER
+        && (behind().isEmpty() || raft.getCommitIndex() > raft.getEarlierCommitIndex());
   }
 
   /// Returns how many more voters can fail, or a negative number if too few are available.

@@ -2,7 +2,7 @@ package io.kvorum.server.health;
 
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.PublishedSetting;
-import io.kvorum.server.member.config.Setting;
+import io.kvorum.server.config.Setting;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

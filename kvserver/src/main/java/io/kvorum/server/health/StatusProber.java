@@ -2,7 +2,7 @@ package io.kvorum.server.health;
 
 import io.kvorum.replica.proto.peer.ServerStatus;
 import io.kvorum.replica.proto.storage.Member;
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.transport.peer.StatusEndpoint;
 import java.time.Duration;
 import java.util.List;

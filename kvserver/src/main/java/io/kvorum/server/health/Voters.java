@@ -4,7 +4,7 @@ import io.kvorum.replica.proto.peer.HealthReport;
 import java.util.List;
 import java.util.function.Predicate;
 
-/// The health reports of the voters that respond and whose disks are not stalled.
+/// The health reports of the [available][QuorumStatus#available] voters.
 ///
 /// @param quorum the number of voters that form a quorum
 /// @param isLagging whether a voter has yet to apply an entry that a healthy one would have applied

@@ -10,7 +10,7 @@ import io.kvorum.replica.proto.command.ClusterVersion;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberAttributes;
 import io.kvorum.replica.state.ClusterState;
-import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.config.MemberConfig;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.NavigableMap;

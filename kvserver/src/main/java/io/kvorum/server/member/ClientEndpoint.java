@@ -2,16 +2,16 @@ package io.kvorum.server.member;
 
 import io.grpc.ServerStreamTracer;
 import io.kvorum.common.Threads;
+import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.health.metrics.ServerMetrics;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.lifecycle.Lifecycle;
-import io.kvorum.server.member.lifecycle.LifecycleEvent;
-import io.kvorum.server.member.lifecycle.ServerState;
-import io.kvorum.server.transport.gateway.Gateway;
-import io.kvorum.server.transport.http.HttpEndpoints;
-import io.kvorum.server.transport.http.MemberProbes;
-import io.kvorum.server.transport.http.StaticSite;
-import io.kvorum.server.transport.net.ClientPort;
+import io.kvorum.server.http.HttpEndpoints;
+import io.kvorum.server.http.MemberProbes;
+import io.kvorum.server.http.StaticSite;
+import io.kvorum.server.http.gateway.Gateway;
+import io.kvorum.server.lifecycle.Lifecycle;
+import io.kvorum.server.lifecycle.LifecycleEvent;
+import io.kvorum.server.lifecycle.ServerState;
+import io.kvorum.server.transport.grpc.ClientPort;
 import io.kvorum.server.transport.net.ListenerSpec;
 import io.kvorum.server.transport.net.NettyEventLoops;
 import io.kvorum.server.transport.net.PortLimits;
@@ -69,7 +69,7 @@ public final class ClientEndpoint implements AutoCloseable {
               sites.apply(threads),
               threads);
       this.port = resources.add(openClientPort(tracers, hook));
-      metrics.register(port.budget());
+      metrics.register(port.ledger());
       port.setServing(false);
     } catch (IOException | RuntimeException | Error e) {
       resources.close();

@@ -1,8 +1,8 @@
 package io.kvorum.server.member;
 
 import io.kvorum.common.Threads;
+import io.kvorum.server.admission.FairExecutor;
 import io.kvorum.server.pipeline.ServiceContext.Pools;
-import io.kvorum.server.pipeline.admission.FairExecutor;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;

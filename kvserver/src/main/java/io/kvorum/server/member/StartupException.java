@@ -1,8 +1,8 @@
 package io.kvorum.server.member;
 
 import io.kvorum.common.ErrorMessages;
+import io.kvorum.server.lifecycle.FailureKind;
 import io.kvorum.server.member.bootstrap.DiscoveryException;
-import io.kvorum.server.member.lifecycle.FailureKind;
 import java.util.Optional;
 
 /// Thrown when a server cannot start because of its environment: for example, a port is in use, the

@@ -1,6 +1,5 @@
 /// What a running member holds, apart from its data: its [MemberResources], its [MemberThreads],
-/// and the [ClientEndpoint] to which it attaches. The subpackages have its settings (`config`), its
-/// first start (`bootstrap`), and its states (`lifecycle`).
+/// and the [ClientEndpoint] to which it attaches. The subpackage `bootstrap` has its first start.
 ///
 /// These threads keep slow work off the request path:
 ///
@@ -13,7 +12,7 @@
 /// | `state-files`, `background-writer` | Flushes and dropping history; spilling large commands |
 /// | `snapshots`, `snapshot-*` | Snapshot transfer |
 /// | `background-*` | Unsynced watchers, defragmentation, and monitoring the volumes |
-/// | `backups-*`, `hash`, `scrub` | Scans of the whole store |
+/// | `backups-*`, `sort`, `hash`, `scrub` | Scans of the whole store |
 /// | `peer-*`, `discovery-*` | Connecting to peers, querying them, and joining a cluster |
 /// | `http-*`, `audit` | Rendering metrics; writing the audit log |
 /// | `supervisor`, `staleness-monitor` | Recovery |

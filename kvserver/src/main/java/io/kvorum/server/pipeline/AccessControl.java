@@ -15,7 +15,7 @@ import io.kvorum.replica.auth.RequiredAccess;
 import io.kvorum.replica.auth.TokenProvider;
 import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.command.Principal;
-import io.kvorum.server.pipeline.admission.CallAccount;
+import io.kvorum.server.admission.CallAccount;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;

@@ -3,7 +3,7 @@ package io.kvorum.server.pipeline;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
-import io.kvorum.server.pipeline.api.RpcTable;
+import io.kvorum.server.rpc.RpcTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

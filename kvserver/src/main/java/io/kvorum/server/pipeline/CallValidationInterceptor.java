@@ -1,6 +1,5 @@
 package io.kvorum.server.pipeline;
 
-import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -8,7 +7,8 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.kvorum.replica.state.ServingState;
-import io.kvorum.server.pipeline.api.RpcTable;
+import io.kvorum.server.rpc.RpcTable;
+import io.kvorum.server.transport.grpc.RawMetadata;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -23,10 +23,11 @@ import java.util.Optional;
 /// ones replace non-ASCII bytes.
 final class CallValidationInterceptor implements ServerInterceptor {
   /// The client's API version. The only check is that it is valid UTF-8.
-  private static final Metadata.Key<byte[]> CLIENT_API_VERSION = rawKey("client-api-version");
+  private static final Metadata.Key<byte[]> CLIENT_API_VERSION =
+      RawMetadata.key("client-api-version");
 
   /// `true` if the client requires this member to have a leader.
-  private static final Metadata.Key<byte[]> HAS_LEADER = rawKey("hasleader");
+  private static final Metadata.Key<byte[]> HAS_LEADER = RawMetadata.key("hasleader");
 
   private static final ByteBuffer TRUE =
       ByteBuffer.wrap("true".getBytes(StandardCharsets.US_ASCII));
@@ -114,21 +115,5 @@ final class CallValidationInterceptor implements ServerInterceptor {
     }
     Iterator<byte[]> iterator = values.iterator();
     return iterator.hasNext() ? Optional.of(iterator.next()) : Optional.empty();
-  }
-
-  private static Metadata.Key<byte[]> rawKey(String name) {
-    return InternalMetadata.keyOf(
-        name,
-        new InternalMetadata.TrustedAsciiMarshaller<byte[]>() {
-          @Override
-          public byte[] toAsciiString(byte[] value) {
-            return value;
-          }
-
-          @Override
-          public byte[] parseAsciiString(byte[] serialized) {
-            return serialized;
-          }
-        });
   }
 }

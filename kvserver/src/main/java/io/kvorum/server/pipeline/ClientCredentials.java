@@ -6,7 +6,7 @@ import io.grpc.Contexts;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
-import io.kvorum.server.transport.net.ClientPort;
+import io.kvorum.server.transport.grpc.ClientPort;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 

@@ -12,16 +12,15 @@ import io.grpc.health.v1.HealthGrpc;
 import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.read.LinearizableReads;
-import io.kvorum.server.pipeline.api.MethodAuthPolicy;
-import io.kvorum.server.pipeline.api.RpcTable;
-import io.kvorum.server.pipeline.audit.AuditLog;
+import io.kvorum.server.audit.AuditLog;
+import io.kvorum.server.rpc.MethodAuthPolicy;
+import io.kvorum.server.rpc.RpcTable;
 import io.kvorum.server.transport.net.EventLoops;
 import io.kvorum.server.transport.net.ListenerSpec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 
 /// Installs the interceptor chain on each client API service. A call passes through it in this
 /// order:
@@ -32,7 +31,8 @@ import java.util.stream.Stream;
 /// 4. [MetricsInterceptor].
 /// 5. [CallValidationInterceptor], for the headers and the member's role.
 /// 6. [CallStarter], which attaches the credentials.
-/// 7. [RequestDecoder], for admission, the size limit, and the method's [MethodAuthPolicy].
+/// 7. [RequestDecoder], for the size limit.
+/// 8. [CallAdmission], for the client's share and the method's [MethodAuthPolicy].
 public final class ClientServices {
   final LeaderRequiredStreams leaderStreams;
   private final RpcTable rpcs;
@@ -79,7 +79,7 @@ public final class ClientServices {
   /// @param tracing present if tracing is enabled; runs first, so that rejected calls are also
   ///   traced
   /// @param readiness rejects the calls that the member does not serve yet
-  /// @param tracers the result of [#tracers]
+  /// @param tracers those of the port, which outlive the services
   public ListenerSpec.GrpcServices bind(
       List<BindableService> services,
       Optional<TracingInterceptor> tracing,
@@ -95,14 +95,6 @@ public final class ClientServices {
         interceptors,
         tracers,
         decoder::wrap);
-  }
-
-  /// Returns the tracers for a port, which outlive the services.
-  ///
-  /// @param trafficTracers record the size of every message
-  public static List<ServerStreamTracer.Factory> tracers(
-      List<ServerStreamTracer.Factory> trafficTracers) {
-    return Stream.concat(Stream.of(new StreamResetTracer()), trafficTracers.stream()).toList();
   }
 
   /// Closes the streams that require a leader if there has been none for too long. Called once per

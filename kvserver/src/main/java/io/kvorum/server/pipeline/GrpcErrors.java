@@ -38,8 +38,8 @@ public final class GrpcErrors {
   /// Returned for a cluster downgrade request, which etcd would accept.
   public static final Status DOWNGRADE_UNSUPPORTED =
       failedPrecondition(
-          "kvorum: downgrading a cluster is not supported; restore a backup on the older version, or"
-              + " copy the keys with 'etcdctl make-mirror'");
+          "kvorum: downgrading a cluster is not supported; restore a backup on the older version,"
+              + " or copy the keys with 'etcdctl make-mirror'");
 
   public static final Status UNKNOWN_METHOD =
       Status.UNKNOWN.withDescription("etcdserver: unknown method");
@@ -63,17 +63,13 @@ public final class GrpcErrors {
       Status.UNAVAILABLE.withDescription("kvorum: the connection is being closed");
   static final Status TOO_MANY_CONNECTIONS =
       Status.UNAVAILABLE.withDescription("kvorum: too many connections");
-  static final Status STALLED =
-      Status.UNAVAILABLE.withDescription("kvorum: the call has made no progress for a minute");
-  static final Status PREEMPTED =
-      Status.UNAVAILABLE.withDescription(
-          "kvorum: the call was ended to free the memory or disk space that it held");
   public static final Status TOO_MANY_LEASES =
       Status.RESOURCE_EXHAUSTED.withDescription(
           "kvorum: too many leases; revoke some, or give the members a larger heap");
   public static final Status SHARED_LEASE =
       Status.FAILED_PRECONDITION.withDescription(
-          "kvorum: unrelated keys with a TTL share this lease, so it cannot be revoked; delete the key instead");
+          "kvorum: unrelated keys with a TTL share this lease, so it cannot be revoked; delete the"
+              + " key instead");
   private static final Status TIMED_OUT =
       Status.UNAVAILABLE.withDescription("etcdserver: request timed out");
   public static final Status STOPPED =

@@ -3,8 +3,9 @@ package io.kvorum.server.pipeline;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.ServerCall;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.pipeline.RequestMarshaller.Decoded;
-import io.kvorum.server.pipeline.admission.CallAccount;
+import io.kvorum.server.transport.net.CallStream;
 import io.kvorum.server.transport.net.EventLoops;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -60,7 +61,7 @@ final class InflatingListener<ReqT> extends SimpleForwardingServerCallListener<D
     Executor loop = loops.current();
     // The event loop limits a connection's time while it reads from the socket. A few compressed
     // kilobytes can expand to megabytes, so handling the result has to count toward that limit too.
-    Executor timeSliced = Context.current().fixedContextExecutor(StreamResetTracer.currentTurns());
+    Executor timeSliced = Context.current().fixedContextExecutor(CallStream.ofCurrentCall()::defer);
     executor.execute(
         () -> {
           if (!CallAccount.current().isFinished()) {

@@ -110,6 +110,11 @@ final class QuotaEnforcer implements WriteExecutor.Submitter {
             quota.release(cost);
             callback.onFailed(failure);
           }
+
+          @Override
+          public boolean isWithinDeadline() {
+            return callback.isWithinDeadline();
+          }
         });
   }
 

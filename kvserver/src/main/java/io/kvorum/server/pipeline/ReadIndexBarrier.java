@@ -6,7 +6,7 @@ import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.LinearizableReads.Requirement;
 import io.kvorum.replica.read.ReadFailure;
 import io.kvorum.replica.state.ServingState;
-import io.kvorum.server.pipeline.admission.CallAccount;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.transport.net.EventLoops;
 import java.util.function.Consumer;
 

@@ -7,10 +7,10 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
-import io.kvorum.server.member.lifecycle.ServerState;
-import io.kvorum.server.pipeline.api.AuditPolicy;
-import io.kvorum.server.pipeline.api.RpcTable;
-import io.kvorum.server.pipeline.api.RpcTable.Trait;
+import io.kvorum.server.lifecycle.ServerState;
+import io.kvorum.server.rpc.AuditPolicy;
+import io.kvorum.server.rpc.RpcTable;
+import io.kvorum.server.rpc.RpcTable.Trait;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 

@@ -1,17 +1,17 @@
 package io.kvorum.server.pipeline;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.common.Invariant;
-import io.kvorum.server.transport.net.CallStream;
-import java.util.Optional;
+import io.kvorum.server.response.ResponseSender;
+import io.kvorum.server.response.ResponseSource;
+import io.kvorum.server.response.ResponseStream;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// Completes a unary call exactly once, with a message or an error. Nothing is sent if the client
-/// has canceled the call. Not thread-safe: used by either the call's event loop or the pool thread
-/// that runs its read.
+/// Completes a call with a single request exactly once: with a small message, a [ResponseSource],
+/// or an error. Nothing is sent if the client has canceled the call. Not thread-safe: used by
+/// either the call's event loop or the pool thread that runs its read.
 public final class Reply<RespT> {
   /// Whether the call has closed, or the listener waiting for it to close.
   private sealed interface CloseState {
@@ -22,26 +22,15 @@ public final class Reply<RespT> {
     record Closed() implements CloseState {}
   }
 
-  /// Whether the request is known to have taken effect.
-  private enum ApplyState {
-    UNKNOWN,
-    APPLIED
-  }
-
   private static final CloseState STATE_OPEN = new CloseState.Open();
   private static final CloseState STATE_CLOSED = new CloseState.Closed();
 
   private final ServerCallStreamObserver<RespT> call;
-  private final Runnable preemptAction;
-  private final Optional<CallStream> stream;
-  private ApplyState applyState = ApplyState.UNKNOWN;
-  private boolean hasBegun;
+  private final ResponseStream stream = ResponseStream.current();
   private final AtomicReference<CloseState> closeState = new AtomicReference<>(STATE_OPEN);
 
   private Reply(ServerCallStreamObserver<RespT> call) {
     this.call = call;
-    this.preemptAction = StreamResetTracer.preemptAction();
-    this.stream = StreamResetTracer.currentStream();
   }
 
   /// Creates the reply for a call. Must be called before the handler returns, because gRPC does not
@@ -62,57 +51,36 @@ public final class Reply<RespT> {
     }
   }
 
-  /// Returns whether the response can be streamed with [#begin] and [#sendPiece], so that it is
-  /// never in memory as a whole. That requires a network connection.
-  public boolean canSendPieces() {
-    return stream.isPresent();
-  }
-
-  /// Starts a response whose bytes follow through [#sendPiece].
+  /// Sends the messages of `source` as fast as the client reads them, and closes it. Must be called
+  /// on the event loop.
   ///
-  /// @param placeholder a message that reports the length of the whole response to gRPC, which
-  ///   sends the message header, but that has no content of its own
-  public void begin(RespT placeholder) {
-    if (!call.isCancelled()) {
-      hasBegun = true;
-      stream.orElseThrow().sendPrefix(() -> call.onNext(placeholder));
-    }
+  /// @param placeholder what the call's interceptors see in place of each message
+  public void send(ResponseSource source, RespT placeholder) {
+    ResponseSender sender =
+        new ResponseSender(stream, () -> call.onNext(placeholder), this::close, () -> {});
+    onClose(sender::close);
+    sender.send(source);
+    sender.finish(Status.OK);
   }
 
-  /// See [CallStream#write].
-  public void sendPiece(ByteString piece, Runnable onWritten, Runnable onClosed) {
-    stream.orElseThrow().write(piece, onWritten, onClosed);
-  }
-
-  /// Completes the call after its last piece.
-  public void complete() {
-    if (!call.isCancelled()) {
-      call.onCompleted();
-    }
-  }
-
-  /// Fails the call. If part of the response has been sent, the call is [preempted][#preempt]
-  /// instead, because grpc-go would replace the status with an error that is not retried. The
-  /// client then retries, and gets the status if the cause persists.
   public void fail(Status status) {
-    if (hasBegun) {
-      preempt();
-    } else if (!call.isCancelled()) {
-      call.onError(
-          (applyState == ApplyState.APPLIED ? toPostApplyStatus(status) : status)
-              .asRuntimeException());
+    close(stream.toClientStatus(status));
+  }
+
+  private void close(Status status) {
+    if (call.isCancelled()) {
+      return;
+    }
+    if (status.isOk()) {
+      call.onCompleted();
+    } else {
+      call.onError(status.asRuntimeException());
     }
   }
 
-  /// Marks the request as applied. Any later error reports that the request took effect, and uses a
-  /// status code that clients cannot mistake for a rejection.
+  /// See [ResponseStream#markApplied].
   public void markApplied() {
-    applyState = ApplyState.APPLIED;
-  }
-
-  private static Status toPostApplyStatus(Status status) {
-    return Status.UNAVAILABLE.withDescription(
-        "kvorum: the request took effect, but its response failed: " + status.getDescription());
+    stream.markApplied();
   }
 
   public boolean isCancelled() {
@@ -133,10 +101,5 @@ public final class Reply<RespT> {
     if (closeState.getAndSet(STATE_CLOSED) instanceof CloseState.Listening(var action)) {
       action.run();
     }
-  }
-
-  /// Ends the call, even if its response is blocked by flow control. Thread-safe.
-  public void preempt() {
-    preemptAction.run();
   }
 }

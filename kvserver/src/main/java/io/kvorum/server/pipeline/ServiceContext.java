@@ -5,9 +5,8 @@ import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.replica.state.ServingState;
-import io.kvorum.server.pipeline.admission.MemoryBudget;
-import io.kvorum.server.pipeline.admission.SnapshotPins;
-import io.kvorum.server.pipeline.api.RpcTable;
+import io.kvorum.server.admission.SnapshotPins;
+import io.kvorum.server.rpc.RpcTable;
 import io.kvorum.server.transport.net.EventLoops;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -19,7 +18,6 @@ import java.util.function.Supplier;
 /// @param store used for metadata and maintenance; keys are read through `access`
 /// @param clusterState supplies the members, alarms and cluster version as of the last applied
 ///   batch
-/// @param readBudget bounds the memory held by large read responses
 /// @param snapshotPins bounds the disk space held by responses that are read from a snapshot
 public record ServiceContext(
     RpcTable rpcs,
@@ -32,7 +30,6 @@ public record ServiceContext(
     AccessControl access,
     WriteExecutor writes,
     ReadIndexBarrier reads,
-    MemoryBudget readBudget,
     SnapshotPins snapshotPins,
     EventLoops loops,
     Pools pools,

@@ -1,9 +1,9 @@
 package io.kvorum.server.pipeline;
 
-import static io.kvorum.server.member.config.Settings.DISTRIBUTED_TRACING_ADDRESS;
-import static io.kvorum.server.member.config.Settings.DISTRIBUTED_TRACING_INSTANCE_ID;
-import static io.kvorum.server.member.config.Settings.DISTRIBUTED_TRACING_SAMPLING_RATE;
-import static io.kvorum.server.member.config.Settings.DISTRIBUTED_TRACING_SERVICE_NAME;
+import static io.kvorum.server.config.Settings.DISTRIBUTED_TRACING_ADDRESS;
+import static io.kvorum.server.config.Settings.DISTRIBUTED_TRACING_INSTANCE_ID;
+import static io.kvorum.server.config.Settings.DISTRIBUTED_TRACING_SAMPLING_RATE;
+import static io.kvorum.server.config.Settings.DISTRIBUTED_TRACING_SERVICE_NAME;
 
 import io.grpc.Context;
 import io.grpc.Contexts;
@@ -23,7 +23,7 @@ import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
-import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.pipeline.RequestMarshaller.Decoded;
 import io.opentelemetry.api.metrics.MeterProvider;
 import io.opentelemetry.api.trace.Span;

@@ -2,6 +2,7 @@ package io.kvorum.server.pipeline;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
+import io.grpc.Deadline;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.Projection;
 import io.kvorum.mvcc.RangeQuery;
@@ -16,8 +17,8 @@ import io.kvorum.replica.kv.CompareEvaluator;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
-import io.kvorum.server.pipeline.admission.CallAccount;
-import io.kvorum.server.pipeline.admission.FairLimiter;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.FairLimiter;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -41,12 +42,9 @@ import java.util.function.Predicate;
 /// and apply. The member's own commands bypass all of this.
 ///
 /// **Throttling.** The member's *delay* is how long committed changes wait to be applied and sent
-/// to watchers. Two controls react to it, and neither affects the liveness-critical commands:
-///
-/// * The rate of small writes and of bulk writes is limited as a function of the current delay.
-///   Slowing the writes lowers the delay, so the rate settles at what the member can sustain.
-/// * If the applier's part of the delay is too long by itself, the number of small writes in flight
-///   shrinks too, so that they do not complete in one burst when it has caught up. See [#tick].
+/// to watchers. It limits the rate of small writes and of bulk writes, but not of the
+/// liveness-critical commands. Slowing the writes lowers the delay, so the rate settles at what the
+/// member can sustain.
 ///
 /// **An example.** A small put costs a little over 8 KiB, and there are ten ticks per second:
 ///
@@ -104,20 +102,11 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
   /// too, and would otherwise build up a backlog.
   private static final int MAX_HALVINGS = 4;
 
-  /// About 64 small commands, so that writes still share an fsync while the applier lags.
-  private static final long MIN_SMALL_WRITE_CAPACITY = CAPACITY / 8;
-
-  /// The capacity for small writes falls to its minimum in three ticks, and at this rate takes
-  /// about 70 to recover. Recovering as fast as it falls would bring back the burst that caused the
-  /// lag.
-  private static final double CAPACITY_GROWTH_FACTOR = 1.03;
-
   private final WriteExecutor.Submitter delegate;
   private final Predicate<List<RangeQuery>> smallRangeCheck;
   private final FairLimiter livenessLimiter;
   private final FairLimiter smallWriteLimiter;
   private final FairLimiter bulkWriteLimiter;
-  private long smallWriteCapacity = CAPACITY; // confined to the timer
 
   /// @param smallRangeCheck tests whether the ranges contain only a few keys
   /// @param delayNanos how long committed changes have been waiting to be applied and dispatched
@@ -164,15 +153,10 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
         : (long) (CAPACITY / StrictMath.pow(2, Math.min(MAX_HALVINGS, halvings)));
   }
 
-  /// Begins a new interval of the throttle, and adjusts the capacity for small writes like a
-  /// congestion window: it halves while the applier lags, and otherwise grows back slowly. Called
-  /// ten times per second, from a single thread.
-  void tick(long applyDelayNanos) {
-    double factor = applyDelayNanos < DELAY_THRESHOLD_NANOS ? CAPACITY_GROWTH_FACTOR : 0.5;
-    smallWriteCapacity =
-        Math.clamp((long) (factor * smallWriteCapacity), MIN_SMALL_WRITE_CAPACITY, CAPACITY);
-    smallWriteLimiter.tick(smallWriteCapacity);
-    bulkWriteLimiter.tick(CAPACITY);
+  /// Begins a new interval of the throttle. Called ten times per second.
+  void tick() {
+    smallWriteLimiter.tick();
+    bulkWriteLimiter.tick();
   }
 
   private static boolean isLivenessCritical(LogCommand.Builder command) {
@@ -285,6 +269,12 @@ final class WriteAdmissionController implements WriteExecutor.Submitter {
     public void onFailed(ProposalFailure failure) {
       limiter.release(cost);
       callback.onFailed(failure);
+    }
+
+    @Override
+    public boolean isWithinDeadline() {
+      Deadline deadline = callContext.getDeadline();
+      return deadline != null && !deadline.isExpired();
     }
   }
 }

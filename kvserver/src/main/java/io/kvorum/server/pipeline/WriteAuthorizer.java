@@ -12,7 +12,7 @@ import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
-import io.kvorum.server.pipeline.admission.CallAccount;
+import io.kvorum.server.admission.CallAccount;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 

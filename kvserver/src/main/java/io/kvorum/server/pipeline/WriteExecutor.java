@@ -59,9 +59,8 @@ public final class WriteExecutor {
   /// [WriteAdmissionController] and [QuotaEnforcer] on their way to `proposals`.
   ///
   /// @param reads looks up the sizes of stored values
-  /// @param applyDelayNanos how long committed entries have been waiting to be applied
-  /// @param watchDelayNanos how long events have been waiting to be sent to watchers. Writes are
-  ///   throttled by the sum of the two delays, so a constant zero for both disables the throttle
+  /// @param delayNanos how long committed changes have been waiting to be applied and sent to
+  ///   watchers. A constant zero disables the throttle
   /// @param timer runs the task that it is given ten times per second
   public static Submitter pipeline(
       ProposalTracker proposals,
@@ -71,8 +70,7 @@ public final class WriteExecutor {
       MemberId self,
       Executor reads,
       BooleanSupplier isDiskSpaceLow,
-      LongSupplier applyDelayNanos,
-      LongSupplier watchDelayNanos,
+      LongSupplier delayNanos,
       Consumer<Runnable> timer,
       Duration requestTimeout,
       LongSupplier nanoClock) {
@@ -81,10 +79,10 @@ public final class WriteExecutor {
             new QuotaEnforcer(
                 proposals::submit, quota, isDiskSpaceLow, self, access::valueSize, reads),
             access::canReadInline,
-            () -> applyDelayNanos.getAsLong() + watchDelayNanos.getAsLong(),
+            delayNanos,
             requestTimeout,
             nanoClock);
-    timer.accept(() -> admission.tick(applyDelayNanos.getAsLong()));
+    timer.accept(admission::tick);
     return new WriteAuthorizer(admission, access, readIndex);
   }
 

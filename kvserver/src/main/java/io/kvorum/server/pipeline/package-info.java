@@ -13,8 +13,8 @@
 /// Calls run on the event loops of their connections, which must never block. Slow work, such as
 /// decompression or a read from disk, goes to one of the [ServiceContext.Pools].
 ///
-/// The subpackage `admission` accounts for memory and shares resources among clients, `api` has the
-/// rules for each RPC, and `audit` writes the audit log.
+/// It builds on the packages `admission`, which accounts for memory and shares resources among
+/// clients, `rpc`, which has the rules for each RPC, and `audit`.
 @NullMarked
 package io.kvorum.server.pipeline;
 

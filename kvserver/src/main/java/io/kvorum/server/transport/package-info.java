@@ -1,5 +1,5 @@
-/// Sockets and protocols. `net` is the client port, `http` and `gateway` respond to its HTTP
-/// requests, `peer` is the peer port, and `tls` secures both.
+/// Sockets and protocols. `net` and `grpc` are the client port, `peer` is the peer port, and `tls`
+/// secures both.
 @NullMarked
 package io.kvorum.server.transport;
 

@@ -27,7 +27,8 @@ class NearlyFullDiskTest {
     report
         .getRaftBuilder()
         .setLeaderId(state.equals("leaderless") ? 0 : 1)
-        .setEarlierCommitIndex(800)
+        .setCommitIndex(state.equals("behind") ? 799 : 900)
+        .setEarlierCommitIndex(state.equals("behind") ? 799 : 800)
         .setAppliedIndex(state.equals("lagging") ? 799 : 900);
     HealthReport.Disk.Builder disk = report.getDiskBuilder();
     disk.setStalledMillis(state.equals("stalled") ? 3000 : 0);
@@ -61,6 +62,7 @@ class NearlyFullDiskTest {
     "ok full fullLog, true",
     "ok full down, true",
     "ok full stalled, true",
+    "ok full behind, true",
     "ok full full learner learner, true",
     "ok ok ok full full, false",
     "ok ok full full down, true",

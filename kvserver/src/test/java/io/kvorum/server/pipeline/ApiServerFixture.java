@@ -4,10 +4,8 @@ import com.google.protobuf.ByteString;
 import io.grpc.BindableService;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
-import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.backup.OnlineBackupSource;
@@ -29,6 +27,7 @@ import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.membership.LeadershipTransferManager;
+import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.membership.ReconfigurationChecks;
 import io.kvorum.replica.membership.ReconfigurationValidator;
 import io.kvorum.replica.peer.PeerConnectionTracker;
@@ -38,25 +37,27 @@ import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.replica.state.ServingState;
-import io.kvorum.server.pipeline.admission.FairExecutor;
-import io.kvorum.server.pipeline.admission.MemoryBudget;
-import io.kvorum.server.pipeline.admission.SnapshotPins;
-import io.kvorum.server.pipeline.api.RpcTable;
-import io.kvorum.server.pipeline.audit.AuditLog;
+import io.kvorum.server.admission.FairExecutor;
+import io.kvorum.server.admission.MemoryLedger;
+import io.kvorum.server.admission.Purpose;
+import io.kvorum.server.admission.Reservation;
+import io.kvorum.server.admission.SnapshotPins;
+import io.kvorum.server.audit.AuditLog;
+import io.kvorum.server.rpc.RpcTable;
 import io.kvorum.server.service.auth.AuthService;
 import io.kvorum.server.service.cluster.ClusterService;
 import io.kvorum.server.service.kv.KvService;
+import io.kvorum.server.service.kv.StoredLeases;
 import io.kvorum.server.service.lease.LeaseService;
 import io.kvorum.server.service.lease.ScriptedLessor;
 import io.kvorum.server.service.maintenance.MaintenanceService;
+import io.kvorum.server.transport.grpc.ClientPort;
 import io.kvorum.server.transport.net.EventLoops;
-import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
-import io.netty.channel.nio.NioIoHandler;
-import io.netty.channel.socket.nio.NioServerSocketChannel;
+import io.kvorum.server.transport.net.ListenerSpec;
+import io.kvorum.server.transport.net.NettyEventLoops;
+import io.kvorum.server.transport.net.PortLimits;
+import io.kvorum.server.transport.net.SimpleHttpResponse;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -73,6 +74,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -80,6 +82,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /// Serves the client API on a loopback port from a real store. The rest of the member is faked, and
@@ -114,7 +117,6 @@ public final class ApiServerFixture implements AutoCloseable {
   private final PeerConnectionTracker connections = new PeerConnectionTracker(System::nanoTime);
   public volatile List<AlarmMember> alarms = List.of();
   public volatile Optional<String> version = Optional.of("3.7.0");
-  public final MemoryBudget budget;
   public final MvccStore store;
   final ExecutorService pool = Executors.newFixedThreadPool(4);
   final Executor threads = new FairExecutor(pool, System::nanoTime);
@@ -125,16 +127,16 @@ public final class ApiServerFixture implements AutoCloseable {
   final SimpleTokenProvider tokens = new SimpleTokenProvider(Duration.ofMinutes(5), clock);
   final AccessControl access;
   private final ReadIndexBarrier readIndexBarrier;
+  private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
   public final ExecutorService hashes =
       new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(16));
   public final KvService kv;
   public final MaintenanceService maintenance;
   public final ResponseHeaders headers = new ResponseHeaders(CLUSTER, MEMBER, () -> TERM);
 
-  private final EventLoopGroup group =
-      new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+  private final NettyEventLoops loops = NettyEventLoops.start(1);
   private final ExecutorService backups = Executors.newCachedThreadPool();
-  private final Server server;
+  private final ClientPort port;
   private final ManagedChannel channel;
   private volatile Optional<ReadFailure> readFailure = Optional.empty();
 
@@ -178,7 +180,6 @@ public final class ApiServerFixture implements AutoCloseable {
       RpcTable rpcs,
       Function<ServiceContext, Stream<BindableService>> moreServices)
       throws IOException {
-    this.budget = new MemoryBudget(new MemoryBudget.Size(readBytes, 256L << 20), clock);
     this.store =
         MvccStore.open(directory, StoreOptions.defaults().withNativeBudgetBytes(64L << 20));
 
@@ -196,29 +197,58 @@ public final class ApiServerFixture implements AutoCloseable {
                 MEMBER, new FakeRaft(), this::cluster, connections, Duration.ofMillis(50)),
             hashes,
             new OnlineBackupSource(store, Files.createDirectories(directory.resolveSibling("tmp"))),
+            timer,
             _ -> {},
             defragmentations::incrementAndGet);
     ClientServices calls = new ClientServices(context, sizes, this::whenReady, meters, auditLog);
     this.streams = calls.leaderStreams;
-    this.server =
+    this.port =
         serve(
+            rpcs,
+            readBytes,
             Stream.concat(services(context).stream(), moreServices.apply(context))
                 .map(calls::intercept)
                 .toList());
     this.channel = newChannel();
   }
 
-  private Server serve(List<ServerServiceDefinition> services) throws IOException {
-    return NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-        .bossEventLoopGroup(group)
-        .workerEventLoopGroup(group)
-        .channelType(NioServerSocketChannel.class)
-        .directExecutor()
-        .maxInboundMessageSize(8 << 20)
-        .addStreamTracerFactory(new StreamResetTracer())
-        .addServices(services)
-        .build()
-        .start();
+  private ClientPort serve(RpcTable rpcs, long readBytes, List<ServerServiceDefinition> services)
+      throws IOException {
+    var limits =
+        new PortLimits(
+            1_000,
+            64L << 20,
+            readBytes,
+            100_000,
+            8 << 20,
+            new PortLimits.KeepAlive(Duration.ofSeconds(5), Duration.ZERO, Duration.ZERO),
+            false,
+            Duration.ofSeconds(10),
+            Duration.ZERO);
+    var listener =
+        new ListenerSpec(
+            new ListenUrl(ListenUrl.Scheme.HTTP, "127.0.0.1", 0, "http://127.0.0.1:0"),
+            new ListenerSpec.GrpcServices(
+                rpcs, services, List.of(), List.of(), UnaryOperator.identity()),
+            exchange -> exchange.send(SimpleHttpResponse.text(404, "")));
+    return ClientPort.open(limits, loops, Optional.empty(), List.of(listener), _ -> {});
+  }
+
+  public MemoryLedger ledger() {
+    return port.ledger();
+  }
+
+  /// Returns what responses have reserved.
+  public long reservedBytes() {
+    return ledger().reservedBytes(Purpose.RESPONSE);
+  }
+
+  /// Reserves all memory for responses, as another client.
+  public Reservation reserveAll() {
+    return ledger()
+        .open("10.0.0.9", () -> {})
+        .openCall()
+        .reserve(Purpose.RESPONSE, Long.MAX_VALUE, () -> {}, () -> {});
   }
 
   private ServiceContext context(RpcTable rpcs) {
@@ -234,7 +264,6 @@ public final class ApiServerFixture implements AutoCloseable {
         access,
         writes(),
         readIndexBarrier,
-        budget,
         new SnapshotPins(store::replacedBytes, QUOTA_BYTES),
         loops(),
         new ServiceContext.Pools(
@@ -248,13 +277,13 @@ public final class ApiServerFixture implements AutoCloseable {
         new LeaseService(
             context,
             lessor,
-            kv.storedLeases(),
+            new StoredLeases(context),
             new LeaseService.GrantPolicy(MIN_TTL_SECONDS, new Random(7), () -> hasTooManyLeases),
             Duration.ofSeconds(7)),
         new ClusterService(
             context,
             new ReconfigurationValidator(
-                MEMBER, ReconfigurationChecks.OFF, 1, this::cluster, connections),
+                MEMBER, ReconfigurationChecks.OFF, 1, this::cluster, connections, _ -> false),
             new AutomaticActions(() -> 0),
             () -> 1_700_000_000),
         maintenance,
@@ -375,7 +404,7 @@ public final class ApiServerFixture implements AutoCloseable {
   }
 
   EventLoops loops() {
-    return group::next;
+    return loops.group()::next;
   }
 
   private void whenReady(
@@ -413,7 +442,7 @@ public final class ApiServerFixture implements AutoCloseable {
 
   /// Opens another connection.
   public ManagedChannel newChannel() {
-    return NettyChannelBuilder.forAddress(server.getListenSockets().getFirst())
+    return NettyChannelBuilder.forAddress(port.addresses().getFirst())
         .usePlaintext()
         .directExecutor()
         .maxInboundMessageSize(Integer.MAX_VALUE)
@@ -475,7 +504,7 @@ public final class ApiServerFixture implements AutoCloseable {
 
   /// Waits for the event loop to finish all submitted tasks.
   public void awaitEventLoop() {
-    var _ = group.next().submit(() -> {}).syncUninterruptibly();
+    var _ = loops.group().next().submit(() -> {}).syncUninterruptibly();
   }
 
   /// Makes a call, and runs `action` before each of its bulk reads but the first. The action runs
@@ -507,10 +536,12 @@ public final class ApiServerFixture implements AutoCloseable {
   @Override
   public void close() {
     channel.shutdownNow();
-    server.shutdownNow();
-    group.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly();
+    port.abort();
+    port.close();
+    loops.close();
     pool.shutdownNow();
     pool.close();
+    timer.shutdownNow();
     hashes.shutdownNow();
     hashes.close();
     backups.shutdownNow();

@@ -11,7 +11,7 @@ import io.grpc.Status;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
-import io.kvorum.server.pipeline.api.RpcTable;
+import io.kvorum.server.rpc.RpcTable;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,6 +3,7 @@ package io.kvorum.server.pipeline;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Context;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.ApplyResult;
@@ -13,8 +14,11 @@ import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.LogCommand.CommandCase;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class QuotaEnforcerTest {
@@ -55,12 +59,36 @@ class QuotaEnforcerTest {
     assertThat(quota.tryReserve(9_999)).isTrue();
   }
 
+  @Test
+  void admittedPuts_reachTheProposals_tellWhetherTheirCallsAreWithinADeadline() {
+    var admission =
+        new WriteAdmissionController(enforcer, _ -> true, () -> 0, Duration.ofSeconds(7), () -> 0);
+    PutRequest.Builder request = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k"));
+
+    put(admission, request);
+    try (var timer = Executors.newSingleThreadScheduledExecutor()) {
+      for (int hours : List.of(1, -1)) {
+        try (var call = Context.current().withDeadlineAfter(hours, TimeUnit.HOURS, timer)) {
+          call.run(() -> put(admission, request));
+        }
+      }
+    }
+
+    assertThat(inFlight)
+        .map(ProposalTracker.Callback::isWithinDeadline)
+        .containsExactly(false, true, false);
+  }
+
   private void putIgnoringValue() {
-    enforcer.submit(
+    put(
+        enforcer,
+        PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setIgnoreValue(true));
+  }
+
+  private void put(WriteExecutor.Submitter submitter, PutRequest.Builder request) {
+    submitter.submit(
         Principal.ANONYMOUS,
-        LogCommand.newBuilder()
-            .setPut(
-                PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setIgnoreValue(true)),
+        LogCommand.newBuilder().setPut(request),
         Runnable::run,
         new ProposalTracker.Callback() {
           @Override

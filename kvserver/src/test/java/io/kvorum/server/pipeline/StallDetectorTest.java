@@ -2,21 +2,23 @@ package io.kvorum.server.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Status;
-import io.kvorum.server.pipeline.admission.CallAccount;
-import io.kvorum.server.pipeline.admission.ClientBudget;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.MemoryLedger;
+import io.kvorum.server.response.Piece;
 import io.kvorum.server.transport.net.CallStream;
 import io.kvorum.server.transport.net.CallStream.Wait;
 import java.time.Duration;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
+import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class StallDetectorTest {
   private final CallAccount account =
-      new ClientBudget(1 << 20, 1).open("10.0.0.7", () -> {}).openCall();
+      new MemoryLedger(1 << 20, 0, 1).open("10.0.0.7", () -> {}).openCall();
   private Wait wait = Wait.NOTHING;
   private long position;
   private boolean lacksRequest;
@@ -80,7 +82,7 @@ class StallDetectorTest {
     }
   }
 
-  private final class FakeStream implements CallStream {
+  private final class FakeStream extends CallStream {
     @Override
     public CallAccount account() {
       return account;
@@ -103,10 +105,15 @@ class StallDetectorTest {
     public void onTick(Runnable action) {}
 
     @Override
-    public void write(ByteString bytes, Runnable onWritten, Runnable onClosed) {}
+    public Executor loop() {
+      return Runnable::run;
+    }
 
     @Override
-    public void abort(Status status) {}
+    protected void write(Piece.Part part, IntConsumer onDone) {}
+
+    @Override
+    protected void abort(Status status) {}
 
     @Override
     public void defer(Runnable task) {}

@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class WriteAdmissionControllerTest {
@@ -61,23 +60,11 @@ class WriteAdmissionControllerTest {
 
     submit(PUT, 100);
     assertThat(log).hasSize(32);
-    admission.tick(0);
+    admission.tick();
     assertThat(log).hasSize(64);
     delay = Duration.ZERO;
-    admission.tick(0);
+    admission.tick();
     assertThat(log).hasSize(100);
-  }
-
-  @Test
-  void applierHasCaughtUp_putsSubmitted_numberInFlightGrowsBackGradually() {
-    IntStream.range(0, 10).forEach(_ -> admission.tick(Duration.ofMillis(50).toNanos()));
-
-    submit(PUT, 5_000);
-    assertThat(log).hasSize(64);
-    IntStream.range(0, 10).forEach(_ -> admission.tick(0));
-    assertThat(log).hasSizeBetween(65, 100);
-    IntStream.range(0, 100).forEach(_ -> admission.tick(0));
-    assertThat(log).hasSize(512);
   }
 
   @Test

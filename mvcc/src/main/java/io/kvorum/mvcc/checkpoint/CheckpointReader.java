@@ -17,15 +17,16 @@ import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryGapException;
 import io.kvorum.mvcc.rocks.HistoryIterator;
 import io.kvorum.mvcc.rocks.HistoryTable;
+import io.kvorum.mvcc.rocks.KeyLayout;
 import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.RowCursor;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import io.kvorum.mvcc.rocks.ValueTable;
+import io.kvorum.mvcc.sort.ExternalSorter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -35,10 +36,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Data of unbounded size is streamed to an [IoConsumer]. Not thread-safe.
 public final class CheckpointReader implements AutoCloseable {
-  /// 8 MiB, or less on a small heap.
-  private static final int SORT_BUFFER_BYTES =
-      (int) Math.min(8 << 20, Runtime.getRuntime().maxMemory() / 32);
-
   private static final byte[] MIN_KEY = {};
 
   /// The location of a record in the `latest` column family. Any other is a history entry's
@@ -51,7 +48,7 @@ public final class CheckpointReader implements AutoCloseable {
   private final Spill spill;
   private final IoConsumer<Integer> beforeSpill;
   private byte[] zeros = {};
-  private @Nullable VersionSorter
+  private @Nullable ExternalSorter
       compactedVersions; // the versions at the compacted revision; built lazily
 
   private CheckpointReader(
@@ -148,15 +145,21 @@ public final class CheckpointReader implements AutoCloseable {
       if (compactedRevision > 0) {
         if (compactedVersions == null) {
           compactedVersions =
-              new VersionSorter(tempDir.resolve("versions"), SORT_BUFFER_BYTES, beforeSpill);
+              new ExternalSorter(
+                  tempDir.resolve("versions"),
+                  ExternalSorter.DEFAULT_BUFFER_BYTES,
+                  IncrementalSync::newOutputStream,
+                  beforeSpill::accept);
           addCompactedVersions(compactedRevision, history, compactedVersions);
         }
         DistinctRevisions revisions = new DistinctRevisions();
-        compactedVersions.forEach(
-            entry -> {
-              StoredRecord record = recordOf(entry, history);
-              consumer.accept(load(revisions.next(record), entry.key(), record, values));
-            });
+        ExternalSorter.Merge rows = compactedVersions.sorted();
+        for (ExternalSorter.Row row = rows.next(); row != null; row = rows.next()) {
+          ByteBuffer payload = ByteBuffer.wrap(row.payload());
+          byte[] key = new byte[payload.getInt()];
+          StoredRecord record = recordOf(key, payload.get(key), history);
+          consumer.accept(load(revisions.next(record), key, record, values));
+        }
       }
       try (HistoryIterator changes =
           history.scan(compactedRevision + 1, metadata.currentRevision())) {
@@ -201,7 +204,7 @@ public final class CheckpointReader implements AutoCloseable {
   /// the `latest` column family; for the rest, the version is the previous record in the first
   /// later history entry.
   private void addCompactedVersions(
-      long compactedRevision, HistoryTable history, VersionSorter sorter) throws IOException {
+      long compactedRevision, HistoryTable history, ExternalSorter sorter) throws IOException {
     try (RowCursor rows = view.scan(ColumnFamily.LATEST, MIN_KEY, null)) {
       for (; rows.isValid(); rows.next()) {
         StoredRecord latest = StoredRecord.parse(rows.value());
@@ -233,22 +236,26 @@ public final class CheckpointReader implements AutoCloseable {
         .array();
   }
 
-  private void add(VersionSorter sorter, byte[] key, StoredRecord record, byte[] location)
+  /// The payload has the size of the key, the key, and then the record or its location.
+  private void add(ExternalSorter sorter, byte[] key, StoredRecord record, byte[] location)
       throws IOException {
-    Revision revision = new Revision(record.modRevision(), record.modSubRevision());
-    sorter.add(revision, key, spill == Spill.RECORDS ? record.encoded() : location);
+    sorter.add(
+        KeyLayout.historyKey(record.modRevision(), record.modSubRevision()),
+        ByteBuffer.allocate(Integer.BYTES).putInt(key.length).array(),
+        key,
+        spill == Spill.RECORDS ? record.encoded() : location);
   }
 
   /// Returns the record that [#addCompactedVersions] has added.
-  private StoredRecord recordOf(VersionSorter.Entry sorted, HistoryTable history) {
+  @SuppressWarnings("ByteBufferBackingArray") // `rest` wraps a whole array
+  private StoredRecord recordOf(byte[] key, ByteBuffer rest, HistoryTable history) {
     if (spill == Spill.RECORDS) {
-      return StoredRecord.parse(sorted.payload());
+      return StoredRecord.parse(rest.array(), rest.position(), rest.limit());
     }
-    if (Arrays.equals(sorted.payload(), IN_LATEST)) {
-      return StoredRecord.parse(requireNonNull(view.get(ColumnFamily.LATEST, sorted.key())));
+    if (rest.remaining() == IN_LATEST.length) {
+      return StoredRecord.parse(requireNonNull(view.get(ColumnFamily.LATEST, key)));
     }
-    ByteBuffer location = ByteBuffer.wrap(sorted.payload());
-    HistoryEntry entry = history.entry(location.getLong(), location.getInt());
+    HistoryEntry entry = history.entry(rest.getLong(), rest.getInt());
     return entry.mainRevision() == metadata.compactedRevision()
         ? entry.newRecord()
         : requireNonNull(entry.oldRecord());

@@ -164,15 +164,20 @@ public final class LeaseTable {
 
   /// Returns whether at least `count` keys are attached to the lease.
   public static boolean hasAttachedKeys(StateView view, long leaseId, int count) {
+    return countAttachedKeys(view, leaseId, count) == count;
+  }
+
+  /// Returns the number of keys attached to the lease, or `limit` if there are more.
+  public static int countAttachedKeys(StateView view, long leaseId, int limit) {
     byte[] prefix = KeyLayout.attachmentPrefix(leaseId);
     int found = 0;
     try (RowCursor rows = view.scan(ColumnFamily.LEASE, prefix, KeyLayout.prefixEnd(prefix))) {
-      while (found < count && rows.isValid()) {
+      while (found < limit && rows.isValid()) {
         found++;
         rows.next();
       }
     }
-    return found == count;
+    return found;
   }
 
   private static Row parse(long id, byte[] value) {

@@ -42,6 +42,7 @@ final class RocksCheckpoint implements CheckpointView {
     config
         .options()
         .setCreateIfMissing(false)
+        .setAdviseRandomOnOpen(false) // a backup reads the blob files in order, and needs readahead
         .setMaxOpenFiles(MAX_OPEN_FILES)
         .setTableCacheNumshardbits(0) // with more shards than files, two files can evict each other
         .setDbLogDir(logDirectory.toString());

@@ -40,6 +40,14 @@ final class RocksDbConfig implements AutoCloseable {
   static final long BLOB_FILE_BYTES = 32L << 20;
   private static final String BOTTOMMOST_COMPACTION_DELAY = "bottommost_file_compaction_delay";
   private static final String UNCACHE_AGGRESSIVENESS = "uncache_aggressiveness";
+
+  /// A scan has to step over RocksDB's own tombstones, and over the rows that they hide, until a
+  /// compaction brings them together. So a file is compacted at once if half of a run of its rows
+  /// are tombstones. A shorter run would rewrite files for a delay that nobody notices.
+  private static final String COMPACT_ON_DELETION =
+      "{id=CompactOnDeletionCollector;window_size=%d;deletion_trigger=%d}"
+          .formatted(2 * StorageEngine.MANY_TOMBSTONES, StorageEngine.MANY_TOMBSTONES);
+
   private static final int LEVELS = 7;
 
   // RocksDB's defaults assume larger flushes. Here, a full level 0 is about as large as the level
@@ -132,7 +140,9 @@ final class RocksDbConfig implements AutoCloseable {
 
   /// Options for randomly ordered keys, with point lookups that often miss.
   private ColumnFamilyOptions userKeyOptions() {
-    return commonOptions(tableConfig().setFilterPolicy(bloomFilter))
+    Properties properties = new Properties();
+    properties.setProperty("table_properties_collectors", COMPACT_ON_DELETION);
+    return commonOptions(properties, tableConfig().setFilterPolicy(bloomFilter))
         .setLevel0FileNumCompactionTrigger(LEVEL0_FILES)
         .setMaxBytesForLevelBase(BASE_LEVEL_BYTES)
         .setMaxBytesForLevelMultiplier(LEVEL_FANOUT)

@@ -14,6 +14,10 @@ import org.jspecify.annotations.Nullable;
 /// engine may flush earlier. A failed operation reports a [StorageException] to the engine's
 /// [FailureLatch], and then throws it.
 public interface StorageEngine extends StateView, AutoCloseable {
+  /// This many adjacent deleted rows slow a scan by about a millisecond. Once they have been
+  /// flushed, the engine removes them by itself.
+  int MANY_TOMBSTONES = 4_096;
+
   /// Implemented by a [FileSystem] that has an engine of its own, because RocksDB can reach only
   /// the operating system's files. Both methods throw [StoreOpenException] on failure.
   interface Provider {

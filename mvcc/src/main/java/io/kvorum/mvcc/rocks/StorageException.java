@@ -44,7 +44,8 @@ public final class StorageException extends RuntimeException {
     return new StorageException(Kind.CORRUPTION, String.format(Locale.ROOT, format, arguments));
   }
 
-  static StorageException of(String action, Exception error) {
+  /// Wraps the error of a failed `action`, such as "read".
+  public static StorageException of(String action, Exception error) {
     Exception cause = error instanceof RocksDBException e ? DbAlias.removeFrom(e) : error;
     return new StorageException(kindOf(cause), action + ": " + cause.getMessage(), cause);
   }

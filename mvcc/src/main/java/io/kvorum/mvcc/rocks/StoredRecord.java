@@ -85,7 +85,7 @@ public final class StoredRecord {
     return new StoredRecord(bytes, 0, bytes.length);
   }
 
-  static StoredRecord parse(byte[] bytes, int from, int to) {
+  public static StoredRecord parse(byte[] bytes, int from, int to) {
     return new StoredRecord(bytes, from, to);
   }
 

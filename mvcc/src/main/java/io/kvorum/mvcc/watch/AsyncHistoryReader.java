@@ -1,10 +1,9 @@
 package io.kvorum.mvcc.watch;
 
-import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.Change;
-import io.kvorum.mvcc.ChangeSet;
+import io.kvorum.mvcc.HistorySlice;
+import io.kvorum.mvcc.RangeSet;
 import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
@@ -49,15 +48,13 @@ final class AsyncHistoryReader {
   private record SliceStats(int revisions, long currentRevision, long lagNanos) {}
 
   sealed interface ReadResult {
-    /// Consecutive revisions starting with the requested one, or a single placeholder for an
-    /// oversized revision.
-    record Read(List<RevisionBlock> blocks) implements ReadResult {}
+    record Read(EncodedSlice slice) implements ReadResult {}
 
     /// The requested revision has been compacted.
     record Compacted(long compactedRevision) implements ReadResult {}
 
     private int revisions() {
-      return this instanceof Read(List<RevisionBlock> blocks) ? blocks.size() : 0;
+      return this instanceof Read(EncodedSlice slice) ? slice.blocks().size() : 0;
     }
   }
 
@@ -79,13 +76,14 @@ final class AsyncHistoryReader {
   /// Reads a slice starting at `fromRevision` and passes it to `callback` on the event loop.
   ///
   /// @param readers the number of groups on this loop that need a read, including this one
-  void read(long fromRevision, int readers, Executor loop, Consumer<ReadResult> callback) {
+  void read(
+      RangeSet keys, long fromRevision, int readers, Executor loop, Consumer<ReadResult> callback) {
     workers.execute(
         () -> {
           backOff(readers);
           if (!closed) {
             long currentRevision = historySource.currentRevision();
-            ReadResult readResult = read(fromRevision);
+            ReadResult readResult = read(keys, fromRevision);
             long submittedNanos = nanoClock.getAsLong();
             loop.execute(
                 () -> {
@@ -109,18 +107,10 @@ final class AsyncHistoryReader {
     }
   }
 
-  private ReadResult read(long fromRevision) {
-    return switch (historySource.read(fromRevision, limits.maxEvents(), limits.maxBytes())) {
-      case HistorySource.ReadResult.Read(List<ChangeSet> changes) when changes.isEmpty() ->
-          new ReadResult.Read(List.of(RevisionBlock.placeholder(fromRevision)));
-      case HistorySource.ReadResult.Read(List<ChangeSet> changes) -> {
-        Invariant.check(
-            changes.getFirst().revision() == fromRevision,
-            "history read did not start at revision %d (%d revisions returned)",
-            fromRevision,
-            changes.size());
-        yield new ReadResult.Read(changes.stream().map(RevisionBlock::of).toList());
-      }
+  private ReadResult read(RangeSet keys, long fromRevision) {
+    return switch (historySource.read(keys, fromRevision, limits.maxEvents(), limits.maxBytes())) {
+      case HistorySource.ReadResult.Read(HistorySlice slice) ->
+          new ReadResult.Read(EncodedSlice.of(keys, fromRevision, slice));
       case HistorySource.ReadResult.Compacted(long compactedRevision) ->
           new ReadResult.Compacted(compactedRevision);
     };

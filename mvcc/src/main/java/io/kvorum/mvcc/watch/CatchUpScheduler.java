@@ -1,13 +1,13 @@
 package io.kvorum.mvcc.watch;
 
+import io.kvorum.mvcc.RangeSet;
 import io.kvorum.mvcc.watch.WatcherGroup.State;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SequencedMap;
-import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 
@@ -15,9 +15,10 @@ import java.util.function.LongSupplier;
 /// events, then reads from the ring buffer, falling back to history for evicted revisions.
 ///
 /// Groups are served in turns ([CatchUpQueue]), one slice at a time, and only while their stream is
-/// ready, so a slow client does not affect others. The last slice read is cached while there are
-/// readers, and a group waits for an in-flight read that covers its next revision. A thousand
-/// streams that resume together therefore read history about once.
+/// ready, so a slow client does not affect others. A slice has only the events of its group's keys.
+/// The last ones are cached while there are readers, and a group waits for an in-flight read that
+/// covers its keys and its next revision. A thousand streams that resume the same watch together
+/// therefore read history about once.
 final class CatchUpScheduler {
   private static final int MAX_CONCURRENT_READS = 2;
 
@@ -31,10 +32,13 @@ final class CatchUpScheduler {
   private final LongSupplier syncedRevision;
   private final LongSupplier nanoClock;
   private final CatchUpQueue queue = new CatchUpQueue();
-  private final List<WatcherGroup> waitingGroups = new ArrayList<>();
-  private final Set<Long> inFlightReads = new HashSet<>();
+  private final ReadQueue readQueue = new ReadQueue();
+  private final List<Read> inFlightReads = new ArrayList<>();
   private final SequencedMap<WatcherGroup, Long> behindSince = new LinkedHashMap<>();
-  private List<RevisionBlock> cachedSlice = List.of();
+  private final SliceCache slices;
+
+  /// A read for one group, and the others that wait for its result.
+  private record Read(WatcherGroup group, RangeSet keys, long from, List<WatcherGroup> waiters) {}
 
   /// @param wakeup schedules another run on the event loop
   CatchUpScheduler(
@@ -52,6 +56,7 @@ final class CatchUpScheduler {
     this.limits = limits;
     this.loop = loop;
     this.wakeup = wakeup;
+    this.slices = new SliceCache(limits.slice().maxBytes());
     this.pendingLimiter = new PendingEventLimiter(limits.maxPendingBytes());
     this.largeRevisionHandler =
         new LargeRevisionHandler(history, limits.largeRevision(), loop, this);
@@ -77,6 +82,7 @@ final class CatchUpScheduler {
     group.dropPending();
     pendingLimiter.release(group);
     group.state(State.REMOVED);
+    readQueue.cancel(group);
     behindSince.remove(group);
   }
 
@@ -95,10 +101,11 @@ final class CatchUpScheduler {
       }
     }
     largeRevisionHandler.startSizingPass();
+    startReads();
     if (!queue.isEmpty()) {
       wakeup.run();
-    } else if (waitingGroups.isEmpty() && inFlightReads.isEmpty()) {
-      cachedSlice = List.of();
+    } else if (inFlightReads.isEmpty()) {
+      slices.clear();
     }
   }
 
@@ -123,18 +130,21 @@ final class CatchUpScheduler {
       return;
     }
     List<RevisionBlock> blocks = feed.ring().read(group.position(), end, limits.slice());
+    long blocksEnd = group.position() + blocks.size();
     if (blocks.isEmpty()) {
-      blocks = readCachedSlice(group.position(), end);
+      Optional<EncodedSlice> slice = slices.findFor(group);
+      if (slice.isEmpty()) {
+        awaitRead(group);
+        return;
+      }
+      blocksEnd = Math.min(slice.get().next(), end);
+      blocks = slice.get().blocksIn(group.position(), blocksEnd);
     }
-    if (blocks.isEmpty()) {
-      readOrWait(group);
-      return;
-    }
-    if (blocks.getFirst().isPlaceholder()) {
+    if (!blocks.isEmpty() && blocks.getFirst().isPlaceholder()) {
       largeRevisionHandler.advance(group);
       return;
     }
-    group.match(blocks, history.currentRevision());
+    group.match(blocks, blocksEnd, history.currentRevision());
     if (!sendPending(group)) {
       return;
     }
@@ -147,6 +157,7 @@ final class CatchUpScheduler {
 
   private void onCaughtUp(WatcherGroup group) {
     behindSince.remove(group);
+    group.setReadsAllKeys(false);
     group.stream().groups().onCaughtUp(group);
   }
 
@@ -160,45 +171,59 @@ final class CatchUpScheduler {
     return false;
   }
 
-  private List<RevisionBlock> readCachedSlice(long position, long end) {
-    if (cachedSlice.isEmpty()) {
-      return List.of();
-    }
-    long first = cachedSlice.getFirst().revision();
-    long to = Math.min(first + cachedSlice.size(), end);
-    return first <= position && position < to
-        ? cachedSlice.subList((int) (position - first), (int) (to - first))
-        : List.of();
-  }
-
-  private void readOrWait(WatcherGroup group) {
-    if (inFlightReads.size() == MAX_CONCURRENT_READS || hasInFlightRead(group.position())) {
-      group.state(State.WAITING_TO_READ);
-      waitingGroups.add(group);
-    } else {
-      group.state(State.READING);
-      long from = group.position();
-      inFlightReads.add(from);
-      int readers = inFlightReads.size() + waitingGroups.size();
-      history.read(from, readers, loop, readResult -> onReadComplete(group, from, readResult));
+  private void awaitRead(WatcherGroup group) {
+    group.state(State.WAITING_TO_READ);
+    if (!joinInFlightRead(group)) {
+      readQueue.add(group, nanoClock.getAsLong());
     }
   }
 
-  /// Returns whether an in-flight read is likely to cover the revision.
-  private boolean hasInFlightRead(long revision) {
-    for (long from : inFlightReads) {
-      if (from <= revision && revision < from + limits.slice().maxEvents()) {
+  /// Has the group wait for a read that is likely to cover it, and returns whether there is one.
+  private boolean joinInFlightRead(WatcherGroup group) {
+    for (Read read : inFlightReads) {
+      if (read.from() <= group.position()
+          && group.position() < likelyEnd(read)
+          && read.keys().containsAll(group.keys())) {
+        read.waiters().add(group);
         return true;
       }
     }
     return false;
   }
 
-  private void onReadComplete(
-      WatcherGroup group, long from, AsyncHistoryReader.ReadResult readResult) {
-    inFlightReads.remove(from);
+  private long likelyEnd(Read read) {
+    return read.from() + limits.slice().maxEvents();
+  }
+
+  private void startReads() {
+    while (inFlightReads.size() < MAX_CONCURRENT_READS && readQueue.size() > 0) {
+      WatcherGroup group = readQueue.remove(nanoClock.getAsLong());
+      if (slices.findFor(group).isPresent()) {
+        resume(group);
+      } else if (!joinInFlightRead(group)) {
+        group.state(State.READING);
+        Read read = new Read(group, group.keys(), group.position(), new ArrayList<>());
+        inFlightReads.add(read);
+        read.waiters().addAll(readQueue.removeAll(read.keys(), read.from(), likelyEnd(read)));
+        int readers = inFlightReads.size() + read.waiters().size() + readQueue.size();
+        history.read(
+            read.keys(), read.from(), readers, loop, result -> onReadComplete(read, result));
+      }
+    }
+  }
+
+  private void resume(WatcherGroup group) {
+    if (group.state() == State.WAITING_TO_READ) {
+      group.state(State.IDLE);
+      schedule(group);
+    }
+  }
+
+  private void onReadComplete(Read read, AsyncHistoryReader.ReadResult readResult) {
+    WatcherGroup group = read.group();
+    inFlightReads.removeIf(it -> it.group() == group);
     switch (readResult) {
-      case AsyncHistoryReader.ReadResult.Read(List<RevisionBlock> blocks) -> cachedSlice = blocks;
+      case AsyncHistoryReader.ReadResult.Read(EncodedSlice slice) -> slices.add(slice);
       case AsyncHistoryReader.ReadResult.Compacted(long compactedRevision) -> {
         if (group.state() == State.READING) {
           onCompacted(group, compactedRevision);
@@ -206,19 +231,17 @@ final class CatchUpScheduler {
       }
     }
     if (group.state() == State.READING) {
-      // Advance the group now, before another slice replaces this one.
+      // A watcher that has joined meanwhile makes the slice useless, which could go on forever.
+      if (!read.keys().containsAll(group.keys())) {
+        group.setReadsAllKeys(true);
+      }
+      // Advance the group now, before other slices replace this one.
       group.state(State.IDLE);
       step(group);
       group.stream().updateStats();
     }
-    List<WatcherGroup> waiters = List.copyOf(waitingGroups);
-    waitingGroups.clear();
-    for (WatcherGroup waiter : waiters) {
-      if (waiter.state() == State.WAITING_TO_READ) {
-        waiter.state(State.IDLE);
-        schedule(waiter);
-      }
-    }
+    read.waiters().forEach(this::resume);
+    wakeup.run();
   }
 
   /// Called when the revisions that `group` needs next have been compacted.

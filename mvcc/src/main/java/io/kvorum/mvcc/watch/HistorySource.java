@@ -1,9 +1,9 @@
 package io.kvorum.mvcc.watch;
 
 import io.kvorum.mvcc.Change;
-import io.kvorum.mvcc.ChangeSet;
+import io.kvorum.mvcc.HistorySlice;
+import io.kvorum.mvcc.RangeSet;
 import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -13,18 +13,17 @@ interface HistorySource {
   /// Returns the latest readable revision.
   long currentRevision();
 
-  /// Reads whole revisions starting at `fromRevision`, up to about `maxEvents` and `maxBytes`.
-  /// Returns at least one unless the first is too large to buffer. `fromRevision` must not exceed
-  /// [#currentRevision()].
-  ReadResult read(long fromRevision, int maxEvents, long maxBytes);
+  /// Reads the changes of `keys` in whole revisions starting at `fromRevision`, up to about
+  /// `maxEvents` and `maxBytes`. Covers at least one revision, unless the first is too large to
+  /// buffer. `fromRevision` must not exceed [#currentRevision()].
+  ReadResult read(RangeSet keys, long fromRevision, int maxEvents, long maxBytes);
 
   /// Opens a revision of any size, which must not exceed [#currentRevision()].
   OpenResult open(long revision, PrevKvMode prevKvMode);
 
   /// The result of a read.
   sealed interface ReadResult {
-    /// Consecutive revisions starting with the requested one, or none if that one is too large.
-    record Read(List<ChangeSet> changes) implements ReadResult {}
+    record Read(HistorySlice slice) implements ReadResult {}
 
     /// The requested revision has been compacted.
     record Compacted(long compactedRevision) implements ReadResult {}

@@ -1,6 +1,7 @@
 package io.kvorum.mvcc.watch;
 
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.RangeSet;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.RevisionCursor;
 import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
@@ -14,9 +15,9 @@ record MvccHistorySource(MvccStore store) implements HistorySource {
   }
 
   @Override
-  public ReadResult read(long fromRevision, int maxEvents, long maxBytes) {
+  public ReadResult read(RangeSet keys, long fromRevision, int maxEvents, long maxBytes) {
     try (ReadTxn txn = store.read()) {
-      return new ReadResult.Read(txn.history(fromRevision, maxEvents, maxBytes).changes());
+      return new ReadResult.Read(txn.history(keys, fromRevision, maxEvents, maxBytes));
     } catch (RevisionOutOfRangeException e) {
       return new ReadResult.Compacted(extractCompactedRevision(e));
     }

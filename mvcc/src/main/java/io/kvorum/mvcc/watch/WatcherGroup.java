@@ -1,10 +1,14 @@
 package io.kvorum.mvcc.watch;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.common.Invariant;
+import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.RangeSet;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /// A group of watchers on one stream that advance through history together.
 ///
@@ -27,10 +31,17 @@ final class WatcherGroup {
     REMOVED
   }
 
+  /// A larger group reads the events of all keys, because listing its own would take too long.
+  private static final int MAX_LISTED_WATCHERS = 64;
+
+  private static final int MAX_LISTED_BYTES = 16 << 10;
+
   private final WatchStream stream;
   private final WatcherIndex index = new WatcherIndex();
   private final ArrayDeque<PendingBatch> pending = new ArrayDeque<>();
   private ArrayDeque<Watcher> unmatchedWatchers = new ArrayDeque<>(0); // see matchSomeWatchers
+  private @Nullable RangeSet keys; // null until it is needed
+  private boolean readsAllKeys;
   private long position;
   private long replayFrom;
   private long startPosition; // where the group was created, or last rewound to
@@ -53,10 +64,12 @@ final class WatcherGroup {
 
   void add(Watcher watcher) {
     watcher.joinGroup(this, index.add(watcher));
+    keys = null;
   }
 
   void remove(Watcher watcher) {
     index.remove(watcher.leaveGroup());
+    keys = null;
   }
 
   boolean isEmpty() {
@@ -75,6 +88,27 @@ final class WatcherGroup {
   /// Returns up to `limit` of the watchers.
   List<Watcher> sample(int limit) {
     return index.sample(limit);
+  }
+
+  /// Returns at least the keys that the group watches.
+  RangeSet keys() {
+    if (readsAllKeys || size() > MAX_LISTED_WATCHERS) {
+      return RangeSet.ALL;
+    }
+    if (keys == null) {
+      List<KeyRange> ranges = watchers().stream().map(Watcher::range).toList();
+      long bytes = 0;
+      for (KeyRange range : ranges) {
+        bytes += (long) range.start().size() + range.end().map(ByteString::size).orElse(0);
+      }
+      keys = bytes > MAX_LISTED_BYTES ? RangeSet.ALL : RangeSet.of(ranges);
+    }
+    return keys;
+  }
+
+  /// Sets whether [#keys] returns all keys, for a group that keeps gaining watchers.
+  void setReadsAllKeys(boolean value) {
+    readsAllKeys = value;
   }
 
   long position() {
@@ -111,15 +145,15 @@ final class WatcherGroup {
     startPosition = position;
   }
 
-  /// Matches blocks until enough events are pending. The first block must be at the group's
-  /// position.
+  /// Matches blocks until enough events are pending.
   ///
+  /// @param blocks include every event of the group's keys from its position up to `end`
   /// @param headerRevision the store revision for response headers
-  void match(List<RevisionBlock> blocks, long headerRevision) {
-    Invariant.check(
-        pending.isEmpty(),
-        "watcher group at %d received blocks while events are pending",
-        position);
+  void match(List<RevisionBlock> blocks, long end, long headerRevision) {
+    skipTo(blocks.isEmpty() ? end : blocks.getFirst().revision());
+    if (blocks.isEmpty()) {
+      return;
+    }
     replayFrom = position;
     long maxMatches = stream.shares().maxMatches();
     if (!unmatchedWatchers.isEmpty()) {
@@ -130,26 +164,20 @@ final class WatcherGroup {
     int count = 0;
     boolean isComplete;
     do {
-      RevisionBlock block = blocks.get(count);
-      Invariant.check(
-          block.revision() == position + count,
-          "watcher group at %d received revision %d",
-          position + count,
-          block.revision());
-      isComplete = matcher.tryAdd(block, maxMatches);
+      isComplete = matcher.tryAdd(blocks.get(count), maxMatches);
       // Stopping well before the limit makes it rare that a block is left incomplete.
     } while (isComplete && ++count < blocks.size() && matcher.matchCount() <= maxMatches / 4);
     stream
         .shares()
         .chargeMatches(stream.owner().tenant(), matcher.lookupCount() + matcher.matchCount());
     if (isComplete) {
-      position += count;
+      position = count < blocks.size() ? blocks.get(count).revision() : end;
       blocks.subList(0, count).forEach(block -> pendingBytes += block.bytes());
       matcher
           .batches()
           .forEach(batch -> enqueue(batch, Math.max(headerRevision, batch.lastRevision())));
     } else if (count > 0) {
-      match(blocks.subList(0, count), headerRevision);
+      match(blocks.subList(0, count), blocks.get(count).revision(), headerRevision);
     } else {
       matchSomeWatchers(blocks.getFirst(), maxMatches);
     }

@@ -3,6 +3,8 @@ package io.kvorum.mvcc.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.mvcc.ChangeSet;
+import io.kvorum.mvcc.HistorySlice;
+import io.kvorum.mvcc.RangeSet;
 import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -65,7 +67,7 @@ class AsyncHistoryReaderTest {
   }
 
   private void readWithLoopDelay(Duration loopDelay) {
-    reader.read(2, 1, loop, _ -> {});
+    reader.read(RangeSet.ALL, 2, 1, loop, _ -> {});
     nanos += loopDelay.toNanos();
     assertThat(loop.runOne()).isTrue();
   }
@@ -83,12 +85,12 @@ class AsyncHistoryReaderTest {
     }
 
     @Override
-    public ReadResult read(long from, int maxEvents, long maxBytes) {
+    public ReadResult read(RangeSet keys, long from, int maxEvents, long maxBytes) {
       List<ChangeSet> changes = new ArrayList<>();
       for (int i = 0; i < maxEvents; i++) {
         changes.add(new ChangeSet(from + i, List.of()));
       }
-      return new ReadResult.Read(changes);
+      return new ReadResult.Read(new HistorySlice(changes, from + maxEvents));
     }
 
     @Override

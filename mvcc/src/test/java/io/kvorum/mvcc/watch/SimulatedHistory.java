@@ -3,6 +3,8 @@ package io.kvorum.mvcc.watch;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.ChangeSet;
+import io.kvorum.mvcc.HistorySlice;
+import io.kvorum.mvcc.RangeSet;
 import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
 import io.kvorum.mvcc.StoredKeyValue;
 import java.util.ArrayList;
@@ -19,6 +21,7 @@ final class SimulatedHistory implements HistorySource {
   private final int maxChanges;
   private long compacted = -1;
   private int readCount;
+  private int eventCount;
   private int totalOpens;
   private int openCount;
 
@@ -102,27 +105,38 @@ final class SimulatedHistory implements HistorySource {
     return readCount;
   }
 
+  /// The number of events in those slices.
+  int eventCount() {
+    return eventCount;
+  }
+
   @Override
   public long currentRevision() {
     return revisions.size() + 1L;
   }
 
   @Override
-  public ReadResult read(long from, int maxEvents, long maxBytes) {
+  public ReadResult read(RangeSet keys, long from, int maxEvents, long maxBytes) {
     readCount++;
     if (from < compacted) {
       return new ReadResult.Compacted(compacted);
     }
     List<ChangeSet> slice = new ArrayList<>();
     int events = 0;
-    for (long revision = from; revision <= currentRevision() && events < maxEvents; revision++) {
+    long revision = from;
+    for (; revision <= currentRevision() && events < maxEvents; revision++) {
       if (at(revision).changes().size() > maxChanges) {
         break;
       }
-      slice.add(at(revision));
-      events += at(revision).changes().size();
+      List<Change> changes =
+          at(revision).changes().stream().filter(it -> keys.contains(it.keyValue().key())).toList();
+      if (!changes.isEmpty()) {
+        slice.add(new ChangeSet(revision, changes));
+      }
+      events += changes.size();
     }
-    return new ReadResult.Read(slice);
+    eventCount += events;
+    return new ReadResult.Read(new HistorySlice(slice, revision));
   }
 
   @Override

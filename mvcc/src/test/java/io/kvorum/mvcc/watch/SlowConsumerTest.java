@@ -204,6 +204,25 @@ class SlowConsumerTest {
   }
 
   @Test
+  void streamsResumeQuietKeys_atDifferentRevisions_eachReadsOnce() {
+    WatchHubFixture member = WatchHubFixture.withDefaults();
+    for (int i = 0; i < 20_000; i++) {
+      member.put("busy");
+    }
+    member.settle();
+
+    for (int i = 0; i < 50; i++) {
+      RecordingSink sink = new RecordingSink(RecordingSink.UNBOUNDED);
+      member.hub.open(sink, member.loop).create(fromRevision(2 + 50 * i, "quiet" + i));
+    }
+    member.settle();
+
+    assertThat(member.hub.stats().slowWatchers()).isZero();
+    assertThat(member.history.eventCount()).isZero();
+    assertThat(member.history.readCount()).isBetween(1, 50);
+  }
+
+  @Test
   void thousandStreamsResumeTogether_shareTheSlices() {
     WatchHubFixture member = WatchHubFixture.withDefaults();
     for (int i = 0; i < 3_000; i++) {
@@ -383,16 +402,15 @@ class SlowConsumerTest {
     member.publish(
         IntStream.range(0, 20_000).mapToObj(i -> Op.put("k" + i, "v")).toArray(Op[]::new));
     member.settle();
+    int watchers = 100; // with fewer, the other keys would not even be read
     for (int i = 0; i < 64; i++) {
-      member
-          .hub
-          .open(new RecordingSink(RecordingSink.UNBOUNDED), member.loop)
-          .create(fromRevision(2, "other"));
+      WatchStream stream = member.hub.open(new RecordingSink(RecordingSink.UNBOUNDED), member.loop);
+      IntStream.range(0, watchers).forEach(key -> stream.create(fromRevision(2, "other" + key)));
     }
 
     long behind = 64;
     while (TaskQueue.runRound(member.loop, member.workers)) {
-      long stillBehind = member.hub.stats().slowWatchers();
+      long stillBehind = member.hub.stats().slowWatchers() / watchers;
       assertThat(behind - stillBehind).as("a turn is 65,536 lookups").isLessThan(8);
       behind = stillBehind;
     }

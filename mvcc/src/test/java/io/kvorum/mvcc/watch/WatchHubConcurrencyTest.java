@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.ChangeSet;
+import io.kvorum.mvcc.HistorySlice;
+import io.kvorum.mvcc.RangeSet;
 import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
 import io.kvorum.mvcc.StoredKeyValue;
 import java.util.ArrayList;
@@ -51,9 +53,10 @@ class WatchHubConcurrencyTest {
     }
 
     @Override
-    public ReadResult read(long from, int maxEvents, long maxBytes) {
+    public ReadResult read(RangeSet keys, long from, int maxEvents, long maxBytes) {
       long to = Math.min(currentRevision() + 1, from + maxEvents);
-      return new ReadResult.Read(revisions.subList((int) from - 2, (int) to - 2));
+      return new ReadResult.Read(
+          new HistorySlice(revisions.subList((int) from - 2, (int) to - 2), to));
     }
 
     @Override

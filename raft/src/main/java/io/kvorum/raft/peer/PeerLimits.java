@@ -25,8 +25,8 @@ import java.time.Duration;
 ///   only)
 /// @param unansweredPings the number of consecutive unanswered pings, sent one per second, that
 ///   closes a connection
-/// @param snapshotIdleTimeout the idle timeout for a snapshot connection, which must cover the
-///   receiver's final sync and verification
+/// @param snapshotIdleTimeout the idle timeout for a snapshot connection. A sender that awaits a
+///   response then only checks that the receiver is still connected
 /// @param snapshotConnections the maximum number of inbound snapshot connections, of which one is
 ///   served at a time; further connections are closed
 public record PeerLimits(

@@ -6,11 +6,14 @@ import io.kvorum.raft.snapshot.SnapshotConnection;
 import io.kvorum.raft.snapshot.SnapshotMessage;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.epoll.EpollChannelOption;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -29,6 +32,11 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
 
   /// The socket is read ahead while fewer than this many frames are buffered.
   private static final int READ_AHEAD_FRAMES = 2;
+
+  /// The connection is silent while the receiver verifies the files. Load balancers and NAT
+  /// gateways forget one after a few minutes, long before the kernel's default of two hours. Epoll
+  /// only.
+  private static final int KEEPALIVE_SECONDS = 30;
 
   private final Channel channel;
   private final MemberId peer;
@@ -54,6 +62,11 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
     this.limits = limits;
     this.listener = listener;
     channel.config().setAutoRead(false);
+    try {
+      channel.config().setOption(EpollChannelOption.TCP_KEEPIDLE, KEEPALIVE_SECONDS);
+    } catch (ChannelException ignored) {
+      // The connection has been closed, which this handler is about to learn.
+    }
   }
 
   boolean isTls() {
@@ -154,7 +167,7 @@ final class SnapshotChannel extends ChannelInboundHandlerAdapter implements Snap
       throw new IOException("connection closed: " + closeReason);
     }
     if (nanosLeft <= 0) {
-      throw new IOException("the peer " + timeoutMessage);
+      throw new SocketTimeoutException("the peer " + timeoutMessage);
     }
   }
 

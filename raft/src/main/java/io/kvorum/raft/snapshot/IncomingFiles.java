@@ -11,6 +11,8 @@ import java.io.InterruptedIOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
@@ -18,8 +20,8 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// Writes the files of one incoming snapshot. A file is complete once it is verified and durable,
-/// and complete files are retained across disconnects. Each file is synced while the next one is
-/// being received. Not thread-safe.
+/// and only then gets its name, so that it survives a disconnect or a restart. Each file is synced
+/// while the next one is being received. Not thread-safe.
 final class IncomingFiles {
   private final LogFiles directory;
   private final Begin begin;
@@ -44,7 +46,7 @@ final class IncomingFiles {
     }
   }
 
-  /// @param directory must be empty
+  /// @param directory must be empty, or have files of the same snapshot; see [#recover]
   /// @param syncExecutor runs the fsyncs, one file at a time
   IncomingFiles(LogFiles directory, Begin begin, Executor syncExecutor) {
     this.directory = directory;
@@ -52,9 +54,20 @@ final class IncomingFiles {
     this.syncExecutor = syncExecutor;
   }
 
-  /// Whether `other` describes the same snapshot.
-  boolean matches(Begin other) {
-    return begin.id().equals(other.id()) && begin.files().equals(other.files());
+  /// Takes over the files that earlier attempts have completed, and deletes their partial ones.
+  void recover() throws IOException {
+    Set<String> names = new TreeSet<>(directory.list());
+    for (int file = 0; file < begin.files().size(); file++) {
+      completedFiles.set(file, names.contains(begin.files().get(file).name()));
+      if (names.contains(partialName(file))) {
+        directory.delete(partialName(file));
+      }
+    }
+  }
+
+  /// No file of a snapshot starts with a dot.
+  private static String partialName(int file) {
+    return ".partial-" + file;
   }
 
   Resume progress() {
@@ -135,9 +148,10 @@ final class IncomingFiles {
     PendingSync last = pendingSync.get();
     try {
       last.task().get();
+      directory.rename(partialName(last.number()), begin.files().get(last.number()).name());
       completedFiles.set(last.number());
     } catch (ExecutionException e) {
-      directory.delete(begin.files().get(last.number()).name());
+      directory.delete(partialName(last.number()));
       throw e.getCause() instanceof IOException failure ? failure : new IOException(e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -152,7 +166,7 @@ final class IncomingFiles {
       if (file < 0 || file >= begin.files().size() || isReceived(file)) {
         throw new IOException("unexpected file %d of %d".formatted(file, begin.files().size()));
       }
-      currentFile = new OpenFile(file, directory.create(begin.files().get(file).name()));
+      currentFile = new OpenFile(file, directory.create(partialName(file)));
     }
     if (currentFile.number != file) {
       throw new IOException(
@@ -174,7 +188,7 @@ final class IncomingFiles {
         OpenFile partial = currentFile;
         currentFile = null;
         partial.file.close();
-        directory.delete(begin.files().get(partial.number).name());
+        directory.delete(partialName(partial.number));
       }
     }
   }

@@ -14,11 +14,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /// An on-disk checkpoint and the members that still need it. A member needs it while a transfer is
 /// in progress, or while the checkpoint is reserved for that member and the core has yet to offer
-/// it (initially or after a failure). Mutable state is confined to the `snapshots` thread.
+/// it, or while that member could resume an interrupted transfer. Mutable state is confined to the
+/// `snapshots` thread.
 final class OutgoingSnapshot {
   private final SnapshotId id;
   private final Path directory;
@@ -26,6 +28,7 @@ final class OutgoingSnapshot {
   private final Extent extent;
   private final List<SnapshotFile> files;
   private final Map<MemberId, Long> reservedUntilNanos = new TreeMap<>();
+  private final Map<MemberId, Long> resumableUntilNanos = new TreeMap<>();
   private final Set<MemberId> receivers = new TreeSet<>();
 
   private OutgoingSnapshot(
@@ -77,6 +80,10 @@ final class OutgoingSnapshot {
     return files;
   }
 
+  long sizeBytes() {
+    return files.stream().mapToLong(SnapshotFile::sizeBytes).sum();
+  }
+
   /// Whether this snapshot satisfies the request (raft-S1, raft-S2).
   boolean satisfies(SnapshotRequest request) {
     return index() >= request.minIndex()
@@ -86,6 +93,15 @@ final class OutgoingSnapshot {
   /// Reserves the checkpoint for `peer` until `untilNanos`.
   void reserveFor(MemberId peer, long untilNanos) {
     reservedUntilNanos.put(peer, untilNanos);
+  }
+
+  /// Keeps the checkpoint until `untilNanos` at most, because `peer` may have some of its files.
+  void onInterrupted(MemberId peer, long untilNanos) {
+    resumableUntilNanos.put(peer, untilNanos);
+  }
+
+  boolean isResumableBy(MemberId peer) {
+    return resumableUntilNanos.containsKey(peer);
   }
 
   boolean isReservedFor(MemberId peer) {
@@ -98,6 +114,7 @@ final class OutgoingSnapshot {
 
   void startTransfer(MemberId peer) {
     reservedUntilNanos.remove(peer);
+    resumableUntilNanos.remove(peer);
     Invariant.check(receivers.add(peer), "snapshot %s is already being sent to %s", id, peer);
   }
 
@@ -105,8 +122,10 @@ final class OutgoingSnapshot {
     Invariant.check(receivers.remove(peer), "snapshot %s is not being sent to %s", id, peer);
   }
 
-  boolean isNeeded(long nowNanos) {
+  boolean isNeeded(long nowNanos, Predicate<MemberId> isWorthResuming) {
+    resumableUntilNanos.values().removeIf(until -> until - nowNanos <= 0);
+    resumableUntilNanos.keySet().removeIf(isWorthResuming.negate());
     reservedUntilNanos.values().removeIf(until -> until - nowNanos <= 0);
-    return !reservedUntilNanos.isEmpty() || !receivers.isEmpty();
+    return !reservedUntilNanos.isEmpty() || !resumableUntilNanos.isEmpty() || !receivers.isEmpty();
   }
 }

@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Retains the checkpoints created for other members for as long as any of them might be needed.
-/// Confined to the `snapshots` thread, except for [#pinnedIndex] and [#verify].
+/// Confined to the `snapshots` thread, except for [#peers], [#pinnedIndex] and [#verify].
 public final class OutgoingSnapshotRegistry {
   private static final Logger LOG = LoggerFactory.getLogger(OutgoingSnapshotRegistry.class);
   private static final long NOT_PINNED = Long.MAX_VALUE;
@@ -26,6 +26,7 @@ public final class OutgoingSnapshotRegistry {
   private final long bootEpoch;
   private final SnapshotDirectory snapshotDirectory;
   private final SnapshotStore store;
+  private final SnapshotPeers peers;
   private final SnapshotLimits limits;
   private final LongSupplier nanoClock;
   private final List<OutgoingSnapshot> snapshots = new ArrayList<>();
@@ -40,25 +41,28 @@ public final class OutgoingSnapshotRegistry {
       long bootEpoch,
       SnapshotDirectory snapshotDirectory,
       SnapshotStore store,
+      SnapshotPeers peers,
       SnapshotLimits limits,
       LongSupplier nanoClock) {
     this.self = self;
     this.bootEpoch = bootEpoch;
     this.snapshotDirectory = snapshotDirectory;
     this.store = store;
+    this.peers = peers;
     this.limits = limits;
     this.nanoClock = nanoClock;
   }
 
-  /// Returns the latest checkpoint that satisfies the request, creating one if necessary, and
-  /// reserves it until it is offered. Empty if no checkpoint can be created.
+  /// Returns a checkpoint that satisfies the request, and reserves it until it is offered: the one
+  /// that the peer can resume, or else the latest, or else a new one. Empty if no checkpoint can be
+  /// created.
   Optional<OutgoingSnapshot> reserve(SnapshotRequest request) {
     sweep();
     Extent extent = extentFor(request.peer());
     Optional<OutgoingSnapshot> selected =
         snapshots.stream()
             .filter(snapshot -> snapshot.extent() == extent && snapshot.satisfies(request))
-            .reduce((first, newer) -> newer)
+            .reduce((older, newer) -> older.isResumableBy(request.peer()) ? older : newer)
             .or(() -> createCheckpoint(extent).filter(snapshot -> snapshot.satisfies(request)));
     selected.ifPresent(
         snapshot ->
@@ -79,6 +83,10 @@ public final class OutgoingSnapshotRegistry {
 
   private Extent extentFor(MemberId peer) {
     return shortOfSpace.contains(peer) ? Extent.SMALLEST : Extent.USUAL;
+  }
+
+  SnapshotPeers peers() {
+    return peers;
   }
 
   MemberId self() {
@@ -130,13 +138,18 @@ public final class OutgoingSnapshotRegistry {
     long nowNanos = nanoClock.getAsLong();
     snapshots.removeIf(
         snapshot -> {
-          boolean isNeeded = snapshot.isNeeded(nowNanos);
+          boolean isNeeded = snapshot.isNeeded(nowNanos, peer -> isWorthResuming(snapshot, peer));
           if (!isNeeded) {
             delete(snapshot.directory());
           }
           return !isNeeded;
         });
     updatePinnedIndex();
+  }
+
+  private boolean isWorthResuming(OutgoingSnapshot snapshot, MemberId peer) {
+    return snapshot.extent() == extentFor(peer)
+        && peers.isWorthResuming(peer, snapshot.index(), snapshot.sizeBytes());
   }
 
   private void updatePinnedIndex() {

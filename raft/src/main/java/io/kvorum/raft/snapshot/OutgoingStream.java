@@ -8,10 +8,14 @@ import io.kvorum.raft.snapshot.SnapshotMessage.FileEnd;
 import io.kvorum.raft.snapshot.SnapshotMessage.Result;
 import io.kvorum.raft.snapshot.SnapshotMessage.Resume;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 
 /// Sends one snapshot over one connection, from the initial message to the receiver's final
@@ -21,6 +25,8 @@ final class OutgoingStream {
   private final SnapshotConnection connection;
   private final ByteBuffer buffer; // holds one chunk
   private final SnapshotRateLimiter rateLimiter;
+  private final Predicate<Duration> hasReceiverBeenUpFor;
+  private final LongSupplier nanoClock;
   private boolean mayBeCorrupt;
   private boolean receiverLacksSpace;
 
@@ -28,11 +34,15 @@ final class OutgoingStream {
       OutgoingSnapshot snapshot,
       SnapshotConnection connection,
       int chunkBytes,
-      SnapshotRateLimiter rateLimiter) {
+      SnapshotRateLimiter rateLimiter,
+      Predicate<Duration> hasReceiverBeenUpFor,
+      LongSupplier nanoClock) {
     this.snapshot = snapshot;
     this.connection = connection;
     this.buffer = ByteBuffer.allocateDirect(chunkBytes);
     this.rateLimiter = rateLimiter;
+    this.hasReceiverBeenUpFor = hasReceiverBeenUpFor;
+    this.nanoClock = nanoClock;
   }
 
   /// Sends the files that the receiver is missing and returns once the receiver's core has been
@@ -42,7 +52,7 @@ final class OutgoingStream {
   void run(SnapshotMessage.Kind kind, Envelope offer) throws IOException {
     connection.send(new Begin(kind, offer, snapshot.id(), snapshot.files()));
     Set<Integer> completedFiles =
-        switch (connection.receive()) {
+        switch (awaitResponse()) {
           case Resume(var files) -> new HashSet<>(files); // never iterated
           case Result result -> {
             receiverLacksSpace = result.reason().startsWith(Result.NO_SPACE);
@@ -56,13 +66,29 @@ final class OutgoingStream {
       }
     }
     mayBeCorrupt = true;
-    switch (connection.receive()) {
+    switch (awaitResponse()) {
       case Result result -> {
         if (result.outcome() != Result.Outcome.DELIVERED) {
           throw rejectedException(result);
         }
       }
       default -> throw unexpectedMessage();
+    }
+  }
+
+  /// Waits for as long as the receiver stays connected. Before it responds, it may have to delete
+  /// or verify a whole store.
+  private SnapshotMessage awaitResponse() throws IOException {
+    while (true) {
+      long startNanos = nanoClock.getAsLong();
+      try {
+        return connection.receive();
+      } catch (SocketTimeoutException e) {
+        if (!hasReceiverBeenUpFor.test(Duration.ofNanos(nanoClock.getAsLong() - startNanos))) {
+          mayBeCorrupt = false;
+          throw e;
+        }
+      }
     }
   }
 

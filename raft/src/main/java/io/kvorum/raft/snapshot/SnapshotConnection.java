@@ -13,8 +13,8 @@ public interface SnapshotConnection extends AutoCloseable {
 
   /// Waits for the next message.
   ///
-  /// @throws IOException if the connection has failed or is closed, the read times out, or the
-  ///   message is invalid
+  /// @throws java.net.SocketTimeoutException if none has arrived; the connection remains usable
+  /// @throws IOException if the connection has failed or is closed, or the message is invalid
   SnapshotMessage receive() throws IOException;
 
   /// Closes the connection, unblocking any pending send or receive. Does not block.

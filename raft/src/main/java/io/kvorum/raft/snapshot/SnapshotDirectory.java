@@ -1,11 +1,13 @@
 package io.kvorum.raft.snapshot;
 
 import io.kvorum.common.DirectoryPin;
+import io.kvorum.common.DiskBudget;
 import io.kvorum.common.FileOperations;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.log.LogFiles;
 import io.kvorum.raft.log.LogOptions.SyncMode;
+import io.kvorum.raft.snapshot.SnapshotMessage.Begin;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -24,11 +27,14 @@ import java.util.stream.Stream;
 /// ```
 /// outgoing-<n>               a checkpoint being sent
 /// incoming                   the files received so far
+/// incoming/.snapshot         identifies the snapshot that they belong to
 /// received-<term>-<index>    complete and durable
 /// ```
 public final class SnapshotDirectory {
   private static final String OUTGOING = "outgoing-";
   private static final String INCOMING = "incoming";
+  private static final String LABEL = ".snapshot";
+  private static final Pattern LABEL_INDEX = Pattern.compile("([0-7][0-9a-f]{15}) .*\n");
   private static final Pattern RECEIVED =
       Pattern.compile("received-([0-7][0-9a-f]{15})-([0-7][0-9a-f]{15})");
   private static final int HEX_RADIX = 16;
@@ -43,8 +49,8 @@ public final class SnapshotDirectory {
     this.pin = new DirectoryPin(root.resolveSibling("")); // the parent, which has open files
   }
 
-  /// Opens the directory, creating it if necessary, and deletes unfinished snapshots left by a
-  /// previous run.
+  /// Opens the directory, creating it if necessary, and deletes the checkpoints of a previous run.
+  /// An incoming snapshot is kept so that it can resume, unless the member needs the room to start.
   public static SnapshotDirectory open(Path root) throws IOException {
     return open(root, SyncMode.ALWAYS);
   }
@@ -54,9 +60,13 @@ public final class SnapshotDirectory {
     DirectoryFiles.openDirectory(root, syncMode).forceDirectory();
     SnapshotDirectory snapshots = new SnapshotDirectory(root, syncMode);
     for (String name : snapshots.listFileNames()) {
-      if (name.startsWith(OUTGOING) || name.equals(INCOMING)) {
+      if (name.startsWith(OUTGOING)) {
         FileOperations.deleteTree(root.resolve(name));
       }
+    }
+    if (snapshots.incomingIndex().isEmpty()
+        || snapshots.usableBytes() < DiskBudget.LOG_RESERVE_BYTES) {
+      snapshots.deleteIncoming();
     }
     return snapshots;
   }
@@ -72,10 +82,55 @@ public final class SnapshotDirectory {
     return root.resolve(INCOMING);
   }
 
-  /// Returns an empty directory for a new incoming snapshot, deleting any previous files.
-  LogFiles newIncoming() throws IOException {
-    FileOperations.deleteTree(incoming());
+  /// Returns the directory for an incoming snapshot. It keeps the files of earlier attempts only if
+  /// they belong to the same checkpoint.
+  LogFiles openIncoming(Begin begin) throws IOException {
+    String label = labelOf(begin);
+    if (!readLabel().equals(label)) {
+      deleteIncoming();
+      DirectoryFiles.openDirectory(root, syncMode).forceDirectory();
+      DirectoryFiles.openDirectory(incoming(), syncMode).forceDirectory();
+      Files.writeString(incoming().resolve(LABEL), label); // losing it only prevents a resumption
+    }
     return DirectoryFiles.openDirectory(incoming(), syncMode);
+  }
+
+  private static String labelOf(Begin begin) {
+    SnapshotId id = begin.id();
+    EntryId lastEntry = begin.metadata().id();
+    return String.join(
+            " ",
+            hex(lastEntry.index()),
+            hex(lastEntry.term()),
+            hex(id.sender().value()),
+            hex(id.bootEpoch()),
+            hex(id.number()),
+            hex(begin.files().size()),
+            hex(begin.sizeBytes()))
+        + "\n";
+  }
+
+  private String readLabel() {
+    try {
+      return Files.readString(incoming().resolve(LABEL));
+    } catch (IOException e) {
+      return "";
+    }
+  }
+
+  /// The index of the incoming snapshot, if there is one.
+  OptionalLong incomingIndex() {
+    Matcher matcher = LABEL_INDEX.matcher(readLabel());
+    return matcher.matches()
+        ? OptionalLong.of(Long.parseLong(matcher.group(1), HEX_RADIX))
+        : OptionalLong.empty();
+  }
+
+  void deleteIncoming() throws IOException {
+    if (Files.exists(incoming())) {
+      pin.check();
+      FileOperations.deleteTree(incoming());
+    }
   }
 
   /// The free space available, in bytes, or [Long#MAX_VALUE] if it is unknown.
@@ -86,6 +141,7 @@ public final class SnapshotDirectory {
   /// Durably marks the incoming snapshot as complete. Its files must already be durable, and no
   /// complete snapshot with the same last entry may exist.
   void markComplete(EntryId lastEntry) throws IOException {
+    Files.delete(incoming().resolve(LABEL));
     DirectoryFiles.openDirectory(incoming(), syncMode).forceDirectory();
     FileOperations.rename(incoming(), receivedPath(lastEntry));
     DirectoryFiles.openDirectory(root, syncMode).forceDirectory();

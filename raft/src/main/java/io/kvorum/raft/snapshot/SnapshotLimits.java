@@ -10,7 +10,9 @@ import java.time.Duration;
 /// @param bytesPerSecond the combined rate limit for all streams
 /// @param reservationTimeout how long a checkpoint stays reserved for a member if the core does not
 ///   offer it
-/// @param resumeTimeout how long a checkpoint is retained for a retry after a stream fails
+/// @param resumeTimeout how long a receiver can be away and still resume; see also
+///   [SnapshotPeers#isWorthResuming]. It must outlast a reboot. A much longer one would keep
+///   deleted data on disk for a member that is not coming back
 /// @param retryBackoff the backoff after a checkpoint or stream fails
 public record SnapshotLimits(
     int chunkBytes,
@@ -32,6 +34,6 @@ public record SnapshotLimits(
   /// a stream through backpressure.
   public static SnapshotLimits defaults() {
     return new SnapshotLimits(
-        256 << 10, 1L << 30, Duration.ofSeconds(10), Duration.ofSeconds(30), Duration.ofSeconds(1));
+        256 << 10, 1L << 30, Duration.ofSeconds(10), Duration.ofMinutes(30), Duration.ofSeconds(1));
   }
 }

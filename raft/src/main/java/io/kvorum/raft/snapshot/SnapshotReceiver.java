@@ -1,7 +1,6 @@
 package io.kvorum.raft.snapshot;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.kvorum.common.FileOperations;
 import io.kvorum.common.Threads;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
@@ -15,6 +14,7 @@ import io.kvorum.raft.snapshot.SnapshotMessage.Kind;
 import io.kvorum.raft.snapshot.SnapshotMessage.Result;
 import io.kvorum.raft.snapshot.SnapshotMessage.Result.Outcome;
 import io.kvorum.raft.snapshot.SnapshotMessage.Resume;
+import io.kvorum.raft.snapshot.SnapshotProgress.Phase;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.util.Optional;
@@ -53,9 +53,8 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
   @GuardedBy("lock")
   private boolean isClosed;
 
-  // Retained across connections so that a transfer can resume. Owned by the active session's
-  // thread.
-  private Optional<IncomingFiles> incoming = Optional.empty();
+  // Written by the active session's thread.
+  private volatile Optional<SnapshotProgress> progress = Optional.empty();
 
   /// The one connection that is currently allowed to receive.
   private record Session(long term, SnapshotConnection connection) {}
@@ -78,6 +77,18 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
     this.core = core;
     this.listener = listener;
     this.nanoClock = nanoClock;
+  }
+
+  /// Returns how far the latest transfer has come, unless it is complete or no longer needed.
+  public Optional<SnapshotProgress> progress() {
+    return progress.filter(latest -> latest.index() > store.appliedIndex());
+  }
+
+  private void setProgress(Phase phase, Begin begin, long missingBytes) {
+    long totalBytes = begin.sizeBytes();
+    long index = begin.metadata().id().index();
+    progress =
+        Optional.of(new SnapshotProgress(phase, index, totalBytes - missingBytes, totalBytes));
   }
 
   @Override
@@ -201,46 +212,59 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
         .addKeyValue("missing-bytes", files.missingBytes())
         .log("receiving snapshot");
     try {
+      setProgress(Phase.RECEIVING, begin, files.missingBytes());
       connection.send(files.progress());
       while (!files.hasAllBytes()) {
         switch (connection.receive()) {
-          case Chunk chunk -> files.write(chunk);
+          case Chunk chunk -> {
+            files.write(chunk);
+            progress = progress.map(earlier -> earlier.plus(chunk.bytes().size()));
+          }
           case FileEnd end -> files.finishFile(end);
           default -> throw new IOException("unexpected message");
         }
       }
       files.awaitSync();
+      setProgress(Phase.VERIFYING, begin, 0);
       store.verify(directory.incoming(), begin.metadata());
     } catch (IOException e) {
+      setProgress(Phase.INTERRUPTED, begin, files.missingBytes());
       if (files.isComplete()) {
-        incoming = Optional.empty(); // verification failed, so do not resume
-        FileOperations.deleteTree(directory.incoming());
+        progress = Optional.empty();
+        directory.deleteIncoming(); // verification failed, so do not resume
       }
       throw e;
     } finally {
       files.discardPartialFile();
     }
-    incoming = Optional.empty();
     directory.markComplete(lastEntry);
+    progress = Optional.empty();
     LOG.atInfo().addKeyValue("peer", peer).addKeyValue("entry", lastEntry).log("received snapshot");
   }
 
   private IncomingFiles resumeOrCreateFiles(Begin begin, SnapshotConnection connection)
       throws IOException {
-    IncomingFiles files = incoming.filter(existing -> existing.matches(begin)).orElse(null);
-    if (files == null) {
-      incoming = Optional.empty();
-      files = new IncomingFiles(directory.newIncoming(), begin, syncExecutor);
-      long shortfallBytes = files.missingBytes() - directory.usableBytes();
-      if (shortfallBytes > 0) {
-        store.makeRoom(shortfallBytes);
-        String reason = Result.NO_SPACE + " of " + files.missingBytes() + " bytes";
-        connection.send(new Result(Outcome.REJECTED, reason));
-        throw new IOException(reason);
-      }
-      incoming = Optional.of(files);
+    IncomingFiles files = new IncomingFiles(directory.openIncoming(begin), begin, syncExecutor);
+    files.recover();
+    long shortfallBytes = files.missingBytes() - directory.usableBytes();
+    if (shortfallBytes > 0) {
+      setProgress(Phase.NO_SPACE, begin, files.missingBytes());
+      store.makeRoom(shortfallBytes);
+      String reason = Result.NO_SPACE + " of " + files.missingBytes() + " bytes";
+      connection.send(new Result(Outcome.REJECTED, reason));
+      throw new IOException(reason);
     }
     return files;
+  }
+
+  /// Deletes the files of an interrupted transfer, if the state has reached their index by other
+  /// means. Does not wait for a transfer.
+  public void discardUpTo(long index) throws IOException {
+    synchronized (lock) {
+      if (current == null && directory.incomingIndex().orElse(Long.MAX_VALUE) <= index) {
+        directory.deleteIncoming();
+      }
+    }
   }
 
   /// Aborts the current stream and waits for it to stop.

@@ -236,7 +236,13 @@ public final class SnapshotSender implements AutoCloseable {
     log(LOG.atInfo(), snapshot, offer).log("sending snapshot");
     try (SnapshotConnection connection = connector.open(offer.to())) {
       OutgoingStream stream =
-          new OutgoingStream(snapshot, connection, limits.chunkBytes(), rateLimiter);
+          new OutgoingStream(
+              snapshot,
+              connection,
+              limits.chunkBytes(),
+              rateLimiter,
+              duration -> snapshots.peers().hasBeenUpFor(offer.to(), duration),
+              nanoClock);
       openConnections.add(connection);
       try {
         if (isClosed) {
@@ -279,7 +285,9 @@ public final class SnapshotSender implements AutoCloseable {
       }
       case FAILED -> {
         lastFailureNanos.put(peer, nowNanos);
-        snapshot.reserveFor(peer, nowNanos + limits.resumeTimeout().toNanos());
+        snapshot.reserveFor(peer, nowNanos + limits.reservationTimeout().toNanos());
+        snapshot.onInterrupted(peer, nowNanos + limits.resumeTimeout().toNanos());
+        snapshots.peers().onInterrupted(peer, snapshot.index());
       }
     }
   }

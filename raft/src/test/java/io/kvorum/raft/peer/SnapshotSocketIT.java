@@ -25,6 +25,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -181,6 +182,32 @@ class SnapshotSocketIT {
     public void handlerRemoved(ChannelHandlerContext context) {
       removed.complete(null);
     }
+  }
+
+  @Test
+  void verificationOutlastsTheIdleTimeout_streamed_isDelivered() throws Exception {
+    PeerLimits usual = PeerFixture.LIMITS;
+    PeerLimits impatient =
+        new PeerLimits(
+            usual.frameBytes(),
+            usual.messageBytes(),
+            usual.queueMessages(),
+            usual.queueBytes(),
+            usual.inFlightBytes(),
+            usual.pendingHandshakes(),
+            usual.handshakeTimeout(),
+            usual.initialBackoff(),
+            usual.maxBackoff(),
+            usual.tcpUserTimeout(),
+            usual.unansweredPings(),
+            Duration.ofMillis(50),
+            usual.snapshotConnections());
+    dialer = dialer(FIRST_IDENTITY, addressOf(server), fixture.sockets(impatient));
+    snapshotFixture.verifyForTimeouts(3);
+
+    assertThat(snapshotFixture.deliver()).isEqualTo(Delivery.DELIVERED);
+
+    snapshotFixture.assertDelivered();
   }
 
   @Test

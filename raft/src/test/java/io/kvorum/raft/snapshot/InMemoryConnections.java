@@ -3,6 +3,7 @@ package io.kvorum.raft.snapshot;
 import com.google.protobuf.ByteString;
 import io.kvorum.raft.snapshot.SnapshotMessage.Chunk;
 import java.io.IOException;
+import java.net.SocketTimeoutException;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -15,12 +16,18 @@ final class InMemoryConnections {
 
   private final AtomicInteger messages = new AtomicInteger();
   private volatile int breaksAfter = Integer.MAX_VALUE;
+  private volatile int timeoutsPerResponse;
   private volatile UnaryOperator<SnapshotMessage> transformer = message -> message;
 
   /// The next connection breaks after this many messages of the sender.
   void breakAfter(int count) {
     messages.set(0);
     breaksAfter = count;
+  }
+
+  /// The sender's reads time out this often before each response.
+  void timeOutBeforeResponses(int count) {
+    timeoutsPerResponse = count;
   }
 
   /// Transforms all subsequent messages from the sender.
@@ -52,6 +59,7 @@ final class InMemoryConnections {
     private final BlockingQueue<Optional<SnapshotMessage>> out;
     private final boolean isSender;
     private volatile boolean isClosed;
+    private int timeouts;
 
     Endpoint(
         BlockingQueue<Optional<SnapshotMessage>> in,
@@ -88,6 +96,10 @@ final class InMemoryConnections {
 
     @Override
     public SnapshotMessage receive() throws IOException {
+      if (isSender && timeouts++ < timeoutsPerResponse) {
+        throw new SocketTimeoutException("silent");
+      }
+      timeouts = 0;
       try {
         return in.take().orElseThrow(() -> new IOException("ended"));
       } catch (InterruptedException e) {

@@ -22,8 +22,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /// Member 1 sends its state machine's state to member 2 over a network supplied by the test.
@@ -34,13 +37,17 @@ public final class SnapshotFixture implements AutoCloseable {
 
   public static final SnapshotLimits LIMITS =
       new SnapshotLimits(
-          100, 1L << 30, Duration.ofSeconds(20), Duration.ofSeconds(20), Duration.ofNanos(1));
+          100,
+          1L << 30,
+          Duration.ofSeconds(20),
+          SnapshotLimits.defaults().resumeTimeout(),
+          Duration.ofNanos(1));
 
   public final SnapshotDirectory senderDirectory;
   public final SnapshotDirectory receiverDirectory;
   public final FakeStateMachine senderState = new FakeStateMachine();
   public final FakeStateMachine receiverState = new FakeStateMachine();
-  public final SnapshotReceiver receiver;
+  public volatile SnapshotReceiver receiver;
   final OutgoingSnapshotRegistry outgoing;
   public final SnapshotSender sender;
 
@@ -52,6 +59,11 @@ public final class SnapshotFixture implements AutoCloseable {
 
   final BlockingQueue<Delivery> results = new LinkedBlockingQueue<>();
   volatile boolean isCoreBusy;
+  private final Semaphore timeouts = new Semaphore(0);
+  volatile boolean isReceiverUp = true;
+  volatile boolean isWorthResuming = true;
+  private final LongSupplier systemClock = System::nanoTime;
+  private final AtomicLong skippedNanos = new AtomicLong();
 
   public SnapshotFixture(Path directory, SnapshotConnector network) throws IOException {
     this(directory, network, LIMITS);
@@ -61,18 +73,10 @@ public final class SnapshotFixture implements AutoCloseable {
       throws IOException {
     senderDirectory = SnapshotDirectory.open(directory.resolve("sender"));
     receiverDirectory = SnapshotDirectory.open(directory.resolve("receiver"));
-    receiver =
-        new SnapshotReceiver(
-            RECEIVER,
-            SnapshotMessage.Kind.CATCH_UP,
-            receiverDirectory,
-            receiverState,
-            offer -> !isCoreBusy && offered.add(offer),
-            SnapshotTransferListener.NONE,
-            System::nanoTime);
+    receiver = newReceiver(receiverDirectory);
     outgoing =
         new OutgoingSnapshotRegistry(
-            SENDER, 3, senderDirectory, senderState, limits, System::nanoTime);
+            SENDER, 3, senderDirectory, senderState, new Peers(), limits, this::senderNanos);
     sender =
         new SnapshotSender(
             outgoing,
@@ -80,7 +84,62 @@ public final class SnapshotFixture implements AutoCloseable {
             new RecordingCallbacks(),
             SnapshotTransferListener.NONE,
             limits,
-            System::nanoTime);
+            this::senderNanos);
+  }
+
+  private SnapshotReceiver newReceiver(SnapshotDirectory directory) {
+    return new SnapshotReceiver(
+        RECEIVER,
+        SnapshotMessage.Kind.CATCH_UP,
+        directory,
+        receiverState,
+        offer -> !isCoreBusy && offered.add(offer),
+        SnapshotTransferListener.NONE,
+        System::nanoTime);
+  }
+
+  /// Replaces the receiver with one that knows only what is in `directory`.
+  void restartReceiver(Path directory) throws IOException {
+    receiver.close();
+    receiver = newReceiver(SnapshotDirectory.open(directory.resolve("receiver")));
+  }
+
+  /// Makes the receiver's verification last until the sender's read has timed out this often.
+  public void verifyForTimeouts(int count) {
+    receiverState.onVerify =
+        () -> {
+          var _ = timeouts.drainPermits();
+          try {
+            assertThat(timeouts.tryAcquire(count, 30, TimeUnit.SECONDS)).isTrue();
+          } catch (InterruptedException e) {
+            throw new AssertionError(e);
+          }
+        };
+  }
+
+  /// Advances the sender's clock.
+  void pause(Duration duration) {
+    skippedNanos.addAndGet(duration.toNanos());
+  }
+
+  private long senderNanos() {
+    return systemClock.getAsLong() + skippedNanos.get();
+  }
+
+  private final class Peers implements SnapshotPeers {
+    @Override
+    public boolean hasBeenUpFor(MemberId peer, Duration duration) {
+      timeouts.release();
+      return isReceiverUp;
+    }
+
+    @Override
+    public void onInterrupted(MemberId peer, long index) {}
+
+    @Override
+    public boolean isWorthResuming(MemberId peer, long index, long sizeBytes) {
+      return isWorthResuming;
+    }
   }
 
   private final class RecordingCallbacks implements SnapshotSender.Callbacks {
@@ -103,6 +162,7 @@ public final class SnapshotFixture implements AutoCloseable {
     final AtomicInteger verifications = new AtomicInteger();
     final BlockingQueue<IOException> diskFailures = new LinkedBlockingQueue<>();
     volatile boolean isFailing;
+    volatile Runnable onVerify = () -> {};
 
     /// The size of a sparse file that the smallest checkpoints lack, or 0 for none.
     volatile long optionalBytes;
@@ -134,6 +194,7 @@ public final class SnapshotFixture implements AutoCloseable {
 
     @Override
     public void verify(Path directory, SnapshotMetadata expected) throws IOException {
+      onVerify.run();
       if (isFailing) {
         throw new IOException("not what was promised");
       }

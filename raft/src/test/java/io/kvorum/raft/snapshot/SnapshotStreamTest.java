@@ -23,12 +23,14 @@ import io.kvorum.raft.snapshot.SnapshotMessage.FileEnd;
 import io.kvorum.raft.snapshot.SnapshotMessage.Result;
 import io.kvorum.raft.snapshot.SnapshotMessage.Result.Outcome;
 import io.kvorum.raft.snapshot.SnapshotMessage.Resume;
+import io.kvorum.raft.snapshot.SnapshotProgress.Phase;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -209,10 +211,7 @@ class SnapshotStreamTest {
   void newerSnapshot_afterInterruptedOne_replacesItsFiles() throws Exception {
     network.breakAfter(5); // the first file is complete
     assertThat(fixture.deliver()).isEqualTo(Delivery.FAILED);
-    while (!Files.exists(fixture.receiverDirectory.incoming())
-        || !names(fixture.receiverDirectory.incoming()).equals(List.of("CURRENT"))) {
-      Thread.onSpinWait();
-    }
+    awaitFirstFile();
     fixture.senderState.advanceTo(20, Map.of("CURRENT", bytes(3)));
     network.breakAfter(Integer.MAX_VALUE);
 
@@ -327,19 +326,113 @@ class SnapshotStreamTest {
         List.of(new SnapshotFile("a", 5)));
   }
 
-  @Test
-  void processExits_leftoverFiles_areDeletedOnNextStart() throws Exception {
-    network.breakAfter(5);
-    assertThat(fixture.deliver()).isEqualTo(Delivery.FAILED);
-    while (!names(directory.resolve("receiver")).equals(List.of("incoming"))) {
+  private void awaitFirstFile() {
+    while (!Files.exists(fixture.receiverDirectory.incoming().resolve("CURRENT"))) {
       Thread.onSpinWait();
     }
+  }
+
+  private void interruptAfterFirstFile() throws InterruptedException {
+    network.breakAfter(5);
+    assertThat(fixture.deliver()).isEqualTo(Delivery.FAILED);
+    awaitFirstFile();
+    network.breakAfter(Integer.MAX_VALUE);
+  }
+
+  private void assertDeliveredWith(int messages) throws InterruptedException {
+    assertThat(fixture.deliver()).isEqualTo(Delivery.DELIVERED);
+    fixture.assertDelivered();
+    assertThat(network.messages()).isEqualTo(messages);
+  }
+
+  @Test
+  void transfer_passesThroughItsPhases_reportsEach() throws Exception {
+    interruptAfterFirstFile();
+    while (fixture.receiver.progress().orElseThrow().phase() != Phase.INTERRUPTED) {
+      Thread.onSpinWait();
+    }
+    List<SnapshotProgress> verifying = new CopyOnWriteArrayList<>();
+    fixture.receiverState.onVerify = () -> fixture.receiver.progress().ifPresent(verifying::add);
+
+    assertThat(fixture.deliver()).isEqualTo(Delivery.DELIVERED);
+
+    assertThat(verifying).containsExactly(new SnapshotProgress(Phase.VERIFYING, 9, 257, 257));
+    assertThat(fixture.receiver.progress()).isEmpty();
+  }
+
+  @Test
+  void snapshotDoesNotFit_rejected_isReportedUntilTheMemberHasCaughtUp() throws Exception {
+    fixture.senderState.optionalBytes = Files.getFileStore(directory).getTotalSpace();
+
+    assertThat(fixture.deliver()).isEqualTo(Delivery.FAILED);
+
+    assertThat(fixture.receiver.progress().map(SnapshotProgress::phase)).contains(Phase.NO_SPACE);
+    fixture.receiverState.marker = markerOf(9);
+    assertThat(fixture.receiver.progress()).isEmpty();
+  }
+
+  @Test
+  void receiverIsSilentButConnected_readsTimeOut_senderKeepsWaiting() throws Exception {
+    network.timeOutBeforeResponses(100);
+
+    assertDeliveredWith(MESSAGES);
+  }
+
+  @Test
+  void receiverIsSilentAndGone_readTimesOut_transferFails() throws Exception {
+    network.timeOutBeforeResponses(1);
+    fixture.isReceiverUp = false;
+
+    assertThat(fixture.deliver()).isEqualTo(Delivery.FAILED);
+  }
+
+  @Test
+  void interruptedTransfer_pauseOfTenMinutes_resumes() throws Exception {
+    interruptAfterFirstFile();
+
+    fixture.pause(Duration.ofMinutes(10));
+
+    assertDeliveredWith(MESSAGES - 4);
+  }
+
+  @Test
+  void interruptedTransfer_noLongerWorthResuming_startsOver() throws Exception {
+    interruptAfterFirstFile();
+
+    fixture.isWorthResuming = false;
+    fixture.pause(Duration.ofMinutes(1));
+
+    assertDeliveredWith(MESSAGES);
+  }
+
+  @Test
+  void interruptedTransfer_receiverRestartsWithAPartialFile_resumes() throws Exception {
+    interruptAfterFirstFile();
+
+    fixture.restartReceiver(directory);
+    Files.write(fixture.receiverDirectory.incoming().resolve(".partial-2"), new byte[7]);
+
+    assertDeliveredWith(MESSAGES - 4);
+  }
+
+  @Test
+  void interruptedTransfer_receiverCatchesUpOtherwise_deletesItsFiles() throws Exception {
+    interruptAfterFirstFile();
+    fixture.restartReceiver(directory);
+
+    fixture.receiver.discardUpTo(8);
+    assertThat(names(directory.resolve("receiver"))).containsExactly("incoming");
+    fixture.receiver.discardUpTo(9);
+    assertThat(names(directory.resolve("receiver"))).isEmpty();
+  }
+
+  @Test
+  void interruptedTransfer_senderRestarts_deletesItsCheckpoint() throws Exception {
+    interruptAfterFirstFile();
     assertThat(names(directory.resolve("sender"))).hasSize(1);
 
-    SnapshotDirectory.open(directory.resolve("receiver"));
     SnapshotDirectory.open(directory.resolve("sender"));
 
-    assertThat(names(directory.resolve("receiver"))).isEmpty();
     assertThat(names(directory.resolve("sender"))).isEmpty();
   }
 

@@ -66,7 +66,7 @@ public final class Applier implements AutoCloseable {
     this.nanoClock = nanoClock;
     this.startNanos = nanoClock.getAsLong();
     this.backlog = proposalTracker.backlog();
-    this.inbox = new ApplyInbox(limits.lessor().maxRequests(), backlog);
+    this.inbox = new ApplyInbox(limits.lessor().maxRequests());
     this.tokens = new SimpleTokenProvider(limits.tokenTtl(), nanoClock);
     this.batchApplier = new BatchApplier(store, proposalTracker, listener, recorder, tokens);
     this.leases =
@@ -184,7 +184,6 @@ public final class Applier implements AutoCloseable {
       if (isFull || to == entries.size()) {
         batchApplier.apply(entries.subList(from, to), this::leaseClock, () -> maybeYield(entries));
         listener.onApplied(batchApplier.lastApplied().index());
-        backlog.onApplied(bytes);
         from = to;
         bytes = 0;
       }

@@ -4,7 +4,6 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.replica.lease.LeaseTaskQueue;
-import io.kvorum.replica.proposal.ApplyBacklog;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -20,7 +19,6 @@ import java.util.concurrent.locks.ReentrantLock;
 /// lock is held only to update the lists.
 public final class ApplyInbox implements LeaseTaskQueue, Executor {
   private final int maxRequests;
-  private final ApplyBacklog backlog;
   private final ReentrantLock lock = new ReentrantLock();
   private final Condition notEmpty = lock.newCondition();
 
@@ -42,9 +40,8 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
   @GuardedBy("lock")
   private boolean closed;
 
-  ApplyInbox(int maxRequests, ApplyBacklog backlog) {
+  ApplyInbox(int maxRequests) {
     this.maxRequests = maxRequests;
-    this.backlog = backlog;
   }
 
   /// The drained contents of the queue.
@@ -60,11 +57,6 @@ public final class ApplyInbox implements LeaseTaskQueue, Executor {
       boolean closed) {}
 
   void addCommitted(List<Entry> newEntries, long nowNanos) {
-    long bytes = 0;
-    for (Entry entry : newEntries) {
-      bytes += entry.payloadBytes();
-    }
-    backlog.onCommitted(bytes);
     lock.lock();
     try {
       if (entries.isEmpty()) {

@@ -7,7 +7,11 @@ public final class FeatureLevel {
   /// The initial level, supported by every build.
   public static final int INITIAL = 1;
 
-  private static final int LATEST = INITIAL;
+  /// The archive's bases can be compressed. An earlier build would ignore such a base, so as the
+  /// leader, it would report a gap, and as a tool, it could not restore the archive.
+  public static final int COMPRESSED_BASES = 2;
+
+  private static final int LATEST = COMPRESSED_BASES;
 
   private FeatureLevel() {}
 

@@ -37,6 +37,10 @@ public final class HistoryEraser {
   /// stalled client may never end, so waiting longer would only delay the report.
   private static final Duration MAX_STALL = Duration.ofSeconds(5);
 
+  /// The same for copies of the store. A checkpoint that has been reserved for a follower, and then
+  /// not been sent, is deleted by itself after ten seconds.
+  private static final Duration MAX_COPY_STALL = Duration.ofSeconds(15);
+
   /// Only a hung or stopped log takes this long.
   private static final Duration LOG_TIMEOUT = Duration.ofMinutes(1);
 
@@ -45,13 +49,17 @@ public final class HistoryEraser {
   private final DataDirectory directory;
   private final MvccStore store;
   private final RaftNode raft;
+  private final Runnable abandonTransfers;
   private final LongSupplier nanoClock;
   private final AtomicBoolean isRunning = new AtomicBoolean();
 
-  public HistoryEraser(MemberStorage storage, RaftNode raft, LongSupplier nanoClock) {
+  /// @param abandonTransfers releases the checkpoints of interrupted snapshot transfers
+  public HistoryEraser(
+      MemberStorage storage, RaftNode raft, Runnable abandonTransfers, LongSupplier nanoClock) {
     this.directory = storage.directory();
     this.store = storage.store();
     this.raft = raft;
+    this.abandonTransfers = abandonTransfers;
     this.nanoClock = nanoClock;
   }
 
@@ -82,6 +90,7 @@ public final class HistoryEraser {
         () -> Math.max(0, sealedIndex - store.appliedIndex()),
         "the log has entries that are not applied yet");
 
+    abandonTransfers.run();
     StoreErasure erasure = store.beginErasure();
     awaitZero(
         () -> erasure.hasEarlierReads() ? 1 : 0,
@@ -89,7 +98,7 @@ public final class HistoryEraser {
     erasure.replaceFiles();
     awaitZero(() -> erasure.remainingFiles().size(), "the store's old files are still in use");
 
-    if (!reachesZero(() -> directory.temporaryCopies().size())) {
+    if (!reachesZero(() -> directory.temporaryCopies().size(), MAX_COPY_STALL)) {
       throw new NotErasedException(
           "a backup, a check, or a snapshot is still using " + directory.temporaryCopies());
     }
@@ -108,13 +117,13 @@ public final class HistoryEraser {
 
   private void awaitZero(Backlog backlog, String failure)
       throws NotErasedException, IOException, InterruptedException {
-    if (!reachesZero(backlog)) {
+    if (!reachesZero(backlog, MAX_STALL)) {
       throw new NotErasedException(failure);
     }
   }
 
   /// Waits for as long as the backlog shrinks.
-  private boolean reachesZero(Backlog backlog)
+  private boolean reachesZero(Backlog backlog, Duration maxStall)
       throws NotErasedException, IOException, InterruptedException {
     long lowest = Long.MAX_VALUE;
     long progressNanos = 0;
@@ -122,7 +131,7 @@ public final class HistoryEraser {
       if (left < lowest) {
         lowest = left;
         progressNanos = nanoClock.getAsLong();
-      } else if (nanoClock.getAsLong() - progressNanos > MAX_STALL.toNanos()) {
+      } else if (nanoClock.getAsLong() - progressNanos > maxStall.toNanos()) {
         return false;
       }
       Thread.sleep(POLL_MILLIS);

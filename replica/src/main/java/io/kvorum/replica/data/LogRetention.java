@@ -20,16 +20,8 @@ import java.util.function.Predicate;
 /// It loses the allowance when it has caught up, or when it exceeds that too, in which case it is
 /// down or slower than the writes. No timeout is involved, so none assumes a small store.
 final class LogRetention {
-  /// What a connected peer may lack, however small the store is. It is about two flushes.
-  static final long MIN_BYTES = 48L << 20;
-
-  /// What a peer may lack without an allowance, however large the store is. A start reads the whole
-  /// log, so a longer one would slow down a restart just when a peer is already missing.
-  static final long MAX_BYTES = 4L << 30;
-
-  static final long SEGMENT_BYTES = 16L << 20;
-
   private final Sources sources;
+  private final LogRetentionLimits limits;
   private final boolean isShortLog;
   private final Map<MemberId, Peer> peers = new TreeMap<>();
 
@@ -59,8 +51,9 @@ final class LogRetention {
 
   /// @param isShortLog whether the operator has asked for one, so that the store's size grants
   ///   nothing
-  LogRetention(Sources sources, boolean isShortLog) {
+  LogRetention(Sources sources, LogRetentionLimits limits, boolean isShortLog) {
     this.sources = sources;
+    this.limits = limits;
     this.isShortLog = isShortLog;
   }
 
@@ -110,10 +103,14 @@ final class LogRetention {
 
   private boolean isWorthKeeping(MemberId id, Peer peer, long index) {
     long lackingBytes = sources.bytesAfter().applyAsLong(index);
-    long storeBytes = isShortLog ? -1 : Math.min(sources.storeBytes().getAsLong(), MAX_BYTES);
-    long limitBytes = sources.isConnected().test(id) ? Math.max(storeBytes, MIN_BYTES) : storeBytes;
+    long storeBytes =
+        isShortLog ? -1 : Math.min(sources.storeBytes().getAsLong(), limits.maxBytes());
+    long limitBytes =
+        sources.isConnected().test(id) ? Math.max(storeBytes, limits.minBytes()) : storeBytes;
     boolean isWorthKeeping = lackingBytes <= limitBytes + peer.allowanceBytes;
-    if (!isWorthKeeping || lackingBytes <= Math.min(limitBytes, peer.allowanceBytes / 4)) {
+    // What a peer lacks grows between its reports, so being just within the limit is not enough.
+    boolean hasCaughtUp = lackingBytes <= Math.min(limitBytes / 2, peer.allowanceBytes / 4);
+    if (!isWorthKeeping || hasCaughtUp) {
       peer.allowanceBytes = 0;
     }
     return isWorthKeeping;
@@ -128,6 +125,6 @@ final class LogRetention {
     }
     long retainedBytes = bytes - Math.min(bytes, sources.bytesAfter().applyAsLong(durableIndex));
     long spareBytes = disk.freeBytes() - DiskBudget.headroomBytes(disk.reserveBytes());
-    return !disk.isKnown() || retainedBytes <= Math.max(spareBytes, SEGMENT_BYTES);
+    return !disk.isKnown() || retainedBytes <= Math.max(spareBytes, limits.segmentBytes());
   }
 }

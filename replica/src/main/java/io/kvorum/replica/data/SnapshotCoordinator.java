@@ -12,18 +12,27 @@ import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
 import io.kvorum.raft.snapshot.SnapshotConnector;
 import io.kvorum.raft.snapshot.SnapshotLimits;
 import io.kvorum.raft.snapshot.SnapshotMessage;
+import io.kvorum.raft.snapshot.SnapshotPeers;
+import io.kvorum.raft.snapshot.SnapshotProgress;
 import io.kvorum.raft.snapshot.SnapshotReceiver;
 import io.kvorum.raft.snapshot.SnapshotSender;
 import io.kvorum.raft.snapshot.SnapshotTransferListener;
 import io.kvorum.replica.peer.PeerConnectionTracker;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// Lets lagging members catch up: keeps the log that they lack, sends snapshots to them, and
 /// receives snapshots from peers.
 public final class SnapshotCoordinator implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotCoordinator.class);
+
   /// The default number of applied entries that Raft retains for slow followers, subject to a byte
   /// limit. If more are configured, the log retains them on disk regardless of their size. If fewer
   /// are, it retains no more for a larger store.
@@ -34,6 +43,9 @@ public final class SnapshotCoordinator implements AutoCloseable {
   private final MvccStore store;
   private final long catchUpEntries;
   private final LogRetention retention;
+  private final InterruptedTransfers interrupted;
+  private final PeerConnectionTracker connections;
+  private final long segmentBytes;
   private final OutgoingSnapshotRegistry outgoing;
   private final SnapshotSender sender;
   private final SnapshotReceiver receiver;
@@ -51,6 +63,7 @@ public final class SnapshotCoordinator implements AutoCloseable {
   public SnapshotCoordinator(
       MemberStorage storage,
       long catchUpEntries,
+      LogRetentionLimits retentionLimits,
       SnapshotConnector connector,
       PeerConnectionTracker connections,
       RaftNode raft,
@@ -66,11 +79,17 @@ public final class SnapshotCoordinator implements AutoCloseable {
     this.initialIndex = storage.openedLog().recoveredLog().previous().index();
     this.durableIndex = store.durableIndex();
     this.discardedIndex = initialIndex;
+    this.segmentBytes = retentionLimits.segmentBytes();
     this.retention =
         new LogRetention(
             new LogRetention.Sources(
                 log::bytesAfter, store::sizeBytes, peer -> connections.uptime(peer).isPresent()),
+            retentionLimits,
             catchUpEntries < DEFAULT_ENTRIES);
+    this.interrupted =
+        new InterruptedTransfers(
+            log::bytesAfter, retentionLimits.minBytes(), retention::onSnapshotDelivered);
+    this.connections = connections;
     setMembers(storage.configuration().members());
     SnapshotLimits limits = SnapshotLimits.defaults();
     this.outgoing =
@@ -79,6 +98,7 @@ public final class SnapshotCoordinator implements AutoCloseable {
             storage.identity().bootEpoch(),
             snapshots.snapshotDirectory(),
             snapshots,
+            new Peers(),
             limits,
             nanoClock);
     this.sender =
@@ -104,12 +124,26 @@ public final class SnapshotCoordinator implements AutoCloseable {
     return receiver;
   }
 
+  public Optional<SnapshotProgress> incoming() {
+    return receiver.progress();
+  }
+
   /// Allows Raft to discard the log up to `index`, which is now durable in the store. Entries are
   /// retained if an outgoing snapshot has pinned them or slow followers may need them.
   public void onStateDurable(long index) {
     durableIndex = index;
     discard(discardIndex());
     snapshots.onStateDurable(index);
+    try {
+      receiver.discardUpTo(index);
+    } catch (IOException e) {
+      LOG.atWarn().setCause(e).log("failed to delete an interrupted snapshot");
+    }
+  }
+
+  /// Releases the checkpoints that are kept only so that a transfer could resume.
+  public void abandonInterruptedTransfers() {
+    interrupted.clear();
   }
 
   /// Takes in the members' latest reports. Performs no I/O.
@@ -126,9 +160,10 @@ public final class SnapshotCoordinator implements AutoCloseable {
     logSpace = isLogInDataDirectory ? disks.dataSpace() : disks.logSpace();
     setMembers(members);
     appliedIndexes.forEach(retention::onReport);
+    interrupted.onReports(members, appliedIndexes, disks.dataSpace());
     long index = discardIndex();
     long heldBytes = log.bytesAfter(discardedIndex);
-    if (index > discardedIndex && heldBytes - log.bytesAfter(index) > LogRetention.SEGMENT_BYTES) {
+    if (index > discardedIndex && heldBytes - log.bytesAfter(index) > segmentBytes) {
       executor.execute(() -> discard(index));
     }
   }
@@ -147,6 +182,23 @@ public final class SnapshotCoordinator implements AutoCloseable {
   private void discard(long index) {
     discardedIndex = index;
     raft.reportStateDurable(index);
+  }
+
+  private final class Peers implements SnapshotPeers {
+    @Override
+    public boolean hasBeenUpFor(MemberId peer, Duration duration) {
+      return connections.isRunningFor(peer, duration);
+    }
+
+    @Override
+    public void onInterrupted(MemberId peer, long index) {
+      interrupted.add(peer, index);
+    }
+
+    @Override
+    public boolean isWorthResuming(MemberId peer, long index, long sizeBytes) {
+      return interrupted.isWorthResuming(peer, index, sizeBytes);
+    }
   }
 
   /// Hands the log that a snapshot has pinned over to [LogRetention], before the pin is released.

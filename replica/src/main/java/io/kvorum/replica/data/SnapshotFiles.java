@@ -20,7 +20,8 @@ public final class SnapshotFiles {
     this.snapshotDirectory = snapshotDirectory;
   }
 
-  /// Opens the snapshot directory and deletes incomplete snapshots left by an earlier process.
+  /// Opens the snapshot directory and deletes what an earlier process has left and cannot be
+  /// resumed.
   public static SnapshotFiles open(DataDirectory directory) throws IOException {
     return new SnapshotFiles(
         directory, SnapshotDirectory.open(directory.snapshots(), directory.syncMode()));

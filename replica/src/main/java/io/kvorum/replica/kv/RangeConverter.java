@@ -11,7 +11,6 @@ import io.kvorum.mvcc.SortTarget;
 import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeResponse;
-import java.io.IOException;
 
 /// Converts API range requests to store queries, and store key-values to API messages.
 public final class RangeConverter {
@@ -73,11 +72,6 @@ public final class RangeConverter {
     return CodedOutputStream.computeTagSize(field)
         + CodedOutputStream.computeUInt32SizeNoTag(length)
         + length;
-  }
-
-  /// Writes a key-value as an element of `RangeResponse.kvs`.
-  public static void encode(StoredKeyValue kv, CodedOutputStream out) throws IOException {
-    out.writeMessage(RangeResponse.KVS_FIELD_NUMBER, toProto(kv));
   }
 
   private static Projection toProjection(RangeRequest request) {

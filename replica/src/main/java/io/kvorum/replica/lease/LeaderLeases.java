@@ -15,9 +15,11 @@ import io.kvorum.replica.proto.command.ExpiredLease;
 import io.kvorum.replica.proto.command.LeaseCheckpoints;
 import io.kvorum.replica.proto.command.LeaseExpiry;
 import io.kvorum.replica.proto.command.LogCommand;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 
@@ -30,27 +32,41 @@ import java.util.concurrent.Executor;
 ///
 /// Confined to the `apply` thread.
 final class LeaderLeases {
+  /// The most keys that an expiry command deletes, unless they all belong to one lease. Other
+  /// writes wait for some milliseconds.
+  private static final int MAX_EXPIRY_KEYS = 4_096;
+
   private final long term;
   private final LeaseDeadlines deadlines;
+  private final KeyCounter keyCounter;
   private final ProposalTracker proposalTracker;
   private final Executor applyExecutor;
   private final LessorLimits limits;
   private final Map<LeaseId, List<PendingKeepAlive>> awaitingRevoke = new TreeMap<>();
   private final Map<LeaseId, List<PendingKeepAlive>> awaitingClear = new TreeMap<>();
   private final List<RemainingTtl> pendingClears = new ArrayList<>(); // not yet proposed
+  private final Queue<GrantedLease> pendingExpiries = new ArrayDeque<>(); // not yet proposed
 
   /// @param applyExecutor runs tasks on the apply thread
   LeaderLeases(
       long term,
       LeaseDeadlines deadlines,
+      KeyCounter keyCounter,
       ProposalTracker proposalTracker,
       Executor applyExecutor,
       LessorLimits limits) {
     this.term = term;
     this.deadlines = deadlines;
+    this.keyCounter = keyCounter;
     this.proposalTracker = proposalTracker;
     this.applyExecutor = applyExecutor;
     this.limits = limits;
+  }
+
+  /// Counts the keys of a lease, up to a limit.
+  @FunctionalInterface
+  interface KeyCounter {
+    int count(LeaseId id, int limit);
   }
 
   /// A keep-alive whose response depends on an entry that has not been applied yet.
@@ -126,16 +142,36 @@ final class LeaderLeases {
   /// revoke. A failed proposal is retried when the lease is next due.
   void tick(long nowNanos) {
     failTimedOut(nowNanos);
-    List<GrantedLease> expired = deadlines.pollExpired(nowNanos, limits.maxLeasesPerTick());
-    if (!expired.isEmpty()) {
-      proposalTracker.submit(
-          Principal.MEMBER, expiryCommand(expired), applyExecutor, new NoopCallback());
+    if (pendingExpiries.isEmpty()) {
+      pendingExpiries.addAll(deadlines.pollExpired(nowNanos, limits.maxLeasesPerTick()));
+      proposeExpiries();
     }
     List<RemainingTtl> due = deadlines.pollCheckpoints(nowNanos, limits.maxLeasesPerTick());
     if (!due.isEmpty()) {
       proposalTracker.submit(
           Principal.MEMBER, checkpointCommand(due), applyExecutor, new NoopCallback());
     }
+  }
+
+  /// Proposes as many pending expiries as fit in a command. The rest wait until that has completed,
+  /// so that other writes get into the log in between.
+  private void proposeExpiries() {
+    if (pendingExpiries.isEmpty()) {
+      return;
+    }
+    List<GrantedLease> expired = new ArrayList<>();
+    int remainingKeys = MAX_EXPIRY_KEYS;
+    while (!pendingExpiries.isEmpty() && remainingKeys >= 0) {
+      remainingKeys -= keyCounter.count(pendingExpiries.element().id(), remainingKeys + 1);
+      if (remainingKeys >= 0 || expired.isEmpty()) {
+        expired.add(pendingExpiries.remove());
+      }
+    }
+    proposalTracker.submit(
+        Principal.MEMBER,
+        expiryCommand(expired),
+        applyExecutor,
+        pendingExpiries.isEmpty() ? new NoopCallback() : new NextExpiriesCallback());
   }
 
   /// Fails the keep-alives that timed out waiting for their lease to be revoked. Those waiting for
@@ -157,6 +193,7 @@ final class LeaderLeases {
 
   /// Fails all pending keep-alives on loss of leadership or shutdown.
   void close(LeaseFailure failure) {
+    pendingExpiries.clear();
     for (Map<LeaseId, List<PendingKeepAlive>> items : List.of(awaitingRevoke, awaitingClear)) {
       items.values().forEach(waiters -> failWaiters(waiters, failure));
       items.clear();
@@ -208,6 +245,19 @@ final class LeaderLeases {
 
     @Override
     public void onFailed(ProposalFailure failure) {}
+  }
+
+  /// Continues with the pending expiries, whatever the outcome.
+  private final class NextExpiriesCallback implements ProposalTracker.Callback {
+    @Override
+    public void onApplied(ApplyResult result) {
+      proposeExpiries();
+    }
+
+    @Override
+    public void onFailed(ProposalFailure failure) {
+      proposeExpiries();
+    }
   }
 
   /// Handles the outcome of a proposal to clear checkpoints. On success, [#onCheckpointCleared]

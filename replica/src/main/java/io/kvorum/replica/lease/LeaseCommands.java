@@ -38,11 +38,13 @@ public final class LeaseCommands {
   private static final long MIN_TTL_SECONDS = 1;
 
   private final LeaseRegistry leaseRegistry = new LeaseRegistry();
+  private final MvccStore store;
   private Optional<LeaderLeases> leader = Optional.empty();
   private boolean isSuspended;
 
   /// Loads the leases from the store.
   public LeaseCommands(MvccStore store) {
+    this.store = store;
     for (LeaseRecord record : store.leases()) {
       leaseRegistry.grant(toLease(record));
     }
@@ -51,6 +53,11 @@ public final class LeaseCommands {
   /// Returns all leases as of the last command.
   public LeaseRegistry registry() {
     return leaseRegistry;
+  }
+
+  /// Returns the number of keys that the lease had after the last batch, up to `limit`.
+  int countKeys(LeaseId id, int limit) {
+    return store.countAttachedKeys(id.value(), limit);
   }
 
   /// Returns the leader's lease state, or empty if this member is not the leader.

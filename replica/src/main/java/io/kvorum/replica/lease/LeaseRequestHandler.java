@@ -125,7 +125,8 @@ public final class LeaseRequestHandler {
     LeaseDeadlines deadlines =
         LeaseDeadlines.onPromotion(leases.registry(), limits.deadlines(), nowNanos);
     leases.promote(
-        new LeaderLeases(appliedTerm, deadlines, proposalTracker, applyExecutor, limits));
+        new LeaderLeases(
+            appliedTerm, deadlines, leases::countKeys, proposalTracker, applyExecutor, limits));
     while (!waitingForLeader.isEmpty()) {
       serve(waitingForLeader.remove(), nowNanos);
     }

@@ -44,11 +44,6 @@ public record RequestSizes(int requestBytes) {
     return (int) Math.min(MAX_REQUEST_BYTES + ENTRY_OVERHEAD_BYTES, heapBytes / 2);
   }
 
-  /// Returns the limit on queued proposal bytes: four maximum-size requests.
-  public long maxQueuedBytes() {
-    return 4L * requestBytes;
-  }
-
   /// Returns the size of the largest gRPC message that the server will decode, as in etcd. A
   /// message that exceeds the request limit is then rejected as too large.
   public int maxDecodedBytes() {

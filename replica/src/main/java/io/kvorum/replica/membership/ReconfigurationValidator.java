@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /// Validates membership changes before they are proposed, to prevent quorum loss
@@ -38,18 +39,22 @@ public final class ReconfigurationValidator {
   private final int maxLearners;
   private final Supplier<ClusterState> cluster;
   private final PeerConnectionTracker connections;
+  private final Predicate<MemberId> isBehind;
 
+  /// @param isBehind whether a voter has to catch up before it can acknowledge a new entry
   public ReconfigurationValidator(
       MemberId self,
       ReconfigurationChecks checks,
       int maxLearners,
       Supplier<ClusterState> cluster,
-      PeerConnectionTracker connections) {
+      PeerConnectionTracker connections,
+      Predicate<MemberId> isBehind) {
     this.self = self;
     this.checks = checks;
     this.maxLearners = maxLearners;
     this.cluster = cluster;
     this.connections = connections;
+    this.isBehind = isBehind;
   }
 
   /// Validates peer URLs and returns the reason to reject them, if any.
@@ -141,7 +146,8 @@ public final class ReconfigurationValidator {
       return Optional.of(MembershipError.NOT_ENOUGH_STARTED);
     }
     MemberId member = new MemberId(id);
-    boolean isDown = !member.equals(self) && connections.uptime(member).isEmpty();
+    boolean isDown =
+        isBehind.test(member) || (!member.equals(self) && connections.uptime(member).isEmpty());
     return !isDown && countHealthy(voters) - 1 < quorumSize(remaining.size())
         ? Optional.of(MembershipError.UNHEALTHY)
         : Optional.empty();
@@ -198,6 +204,7 @@ public final class ReconfigurationValidator {
         .map(member -> new MemberId(member.getId()))
         .filter(
             member -> member.equals(self) || connections.isConnectedFor(member, HEALTH_INTERVAL))
+        .filter(isBehind.negate())
         .count();
   }
 

@@ -1,6 +1,5 @@
 package io.kvorum.replica.membership;
 
-import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.proto.storage.ClusterVersion;
 import io.kvorum.replica.state.ClusterState;
 import java.util.Optional;
@@ -19,7 +18,7 @@ public final class VersionJson {
   /// Returns the body for peers. It adds the cluster's feature level, which a member must check
   /// before joining.
   public static String forPeers(String serverVersion, ClusterState cluster) {
-    int level = cluster.version().map(ClusterVersion::getFeatureLevel).orElse(FeatureLevel.INITIAL);
+    int level = cluster.featureLevel();
     String json = forClients(serverVersion, cluster);
     return json.substring(0, json.length() - 1) + ",\"featureLevel\":" + level + "}";
   }

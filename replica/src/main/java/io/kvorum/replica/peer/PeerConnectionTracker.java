@@ -81,6 +81,11 @@ public final class PeerConnectionTracker {
     return uptime(peer).filter(elapsed -> elapsed.compareTo(duration) >= 0).isPresent();
   }
 
+  /// Like [#isConnectedFor], but also counts a peer that is repairing its store.
+  public boolean isRunningFor(MemberId peer, Duration duration) {
+    return connectionAge(peer).filter(elapsed -> elapsed.compareTo(duration) >= 0).isPresent();
+  }
+
   /// Returns whether an expected peer has been disconnected for at least `duration`.
   public boolean isDisconnectedFor(MemberId peer, Duration duration) {
     Long sinceNanos = disconnectedSince.get(peer);

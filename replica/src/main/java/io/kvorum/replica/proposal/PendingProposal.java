@@ -77,6 +77,10 @@ final class PendingProposal implements ProposalTracker.CompletionHandle {
     state.compareAndSet(State.PROPOSED, State.PARKED);
   }
 
+  boolean isWithinDeadline() {
+    return callback.isWithinDeadline();
+  }
+
   boolean isParked() {
     return state.get() == State.PARKED;
   }

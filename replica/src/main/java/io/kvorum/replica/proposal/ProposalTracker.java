@@ -21,7 +21,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,7 +32,7 @@ import org.slf4j.LoggerFactory;
 ///    |    no leader, lost|  |leader known, and all members support the entry
 ///    |                   v  |
 ///    |                  PARKED --timeout, stop--> failed (not applied)
-///    |--limit reached, too large, stopped--> failed (not applied)
+///    |--queue full, too large, stopped--> failed (not applied)
 /// ```
 ///
 /// A command is retried only when it is certain that the last attempt will never be applied: after
@@ -59,6 +58,9 @@ public final class ProposalTracker implements AutoCloseable {
   /// about four seconds (spec/operations.md §5.11).
   private static final long UPGRADE_TIMEOUT_NANOS = 4_500_000_000L;
 
+  /// An applier that is this far behind is stalled. One that is merely busy takes milliseconds.
+  private static final long STALL_NANOS = 1_000_000_000L;
+
   private final ProposalId.Proposer self;
   private final ProposalLimits limits;
   private final Log log;
@@ -76,7 +78,7 @@ public final class ProposalTracker implements AutoCloseable {
 
   private final LateResults lateResults = new LateResults();
   private final AtomicLong lastSequence = new AtomicLong();
-  private final AtomicLong pendingBytes = new AtomicLong();
+  private long lastStallNanos; // confined to the thread that ticks
   private volatile boolean closed;
 
   public ProposalTracker(
@@ -92,7 +94,9 @@ public final class ProposalTracker implements AutoCloseable {
     this.backlog = backlog;
     this.nanoClock = nanoClock;
     this.wallClock = wallClock;
-    this.leaderChanges = new LeaderChangeTracker(limits.leaderLossWindow(), nanoClock.getAsLong());
+    long nowNanos = nanoClock.getAsLong();
+    this.leaderChanges = new LeaderChangeTracker(limits.leaderLossWindow(), nowNanos);
+    this.lastStallNanos = nowNanos - limits.requestTimeout().toNanos();
   }
 
   /// The log that receives the proposals.
@@ -122,6 +126,12 @@ public final class ProposalTracker implements AutoCloseable {
     /// Called when the proposal fails. The failure indicates whether the command can still take
     /// effect.
     void onFailed(ProposalFailure failure);
+
+    /// Returns whether the caller has a deadline, and it has not passed. Can be called on any
+    /// thread. See [ProposalTracker#tick].
+    default boolean isWithinDeadline() {
+      return false;
+    }
   }
 
   /// Completes an applied command. Only one thread ever obtains it.
@@ -170,10 +180,6 @@ public final class ProposalTracker implements AutoCloseable {
       reject(eventLoop, callback, new ProposalFailure.StoppedBeforePropose());
       return;
     }
-    if (isOverloaded(priority, nowNanos)) {
-      reject(eventLoop, callback, new ProposalFailure.TooManyRequests());
-      return;
-    }
     long sequence = lastSequence.incrementAndGet();
     ProposalId id = new ProposalId(self, sequence);
     long timeMillis = Math.max(0, wallClock.millis());
@@ -182,11 +188,6 @@ public final class ProposalTracker implements AutoCloseable {
     if (!isSizeChecked
         && isTooLarge(priority, payload, CommandCodec.headerSize(command, id, timeMillis))) {
       reject(eventLoop, callback, new ProposalFailure.RequestTooLarge(payload.size()));
-      return;
-    }
-    if (pendingBytes.get() + payload.size()
-        > ProposalLimits.effectiveLimit(limits.maxPendingBytes(), priority)) {
-      reject(eventLoop, callback, new ProposalFailure.TooManyRequests());
       return;
     }
     EntryKind kind = command.hasMemberChange() ? EntryKind.CONFIGURATION : EntryKind.NORMAL;
@@ -223,7 +224,7 @@ public final class ProposalTracker implements AutoCloseable {
       return Optional.empty();
     }
     long token = toToken(id.sequence());
-    PendingProposal command = remove(token);
+    PendingProposal command = pending.remove(token);
     return command != null
         ? Optional.of(command)
         : lateResults
@@ -231,15 +232,9 @@ public final class ProposalTracker implements AutoCloseable {
             .map(late -> (result, tasks) -> tasks.add(DIRECT, () -> late.complete(result)));
   }
 
-  /// Returns the backlog, which the apply thread updates. New commands are rejected while it is too
-  /// large.
+  /// Returns the backlog, which the apply thread updates.
   public ApplyBacklog backlog() {
     return backlog;
-  }
-
-  /// Returns the encoded size of all pending commands.
-  public long pendingBytes() {
-    return pendingBytes.get();
   }
 
   /// Returns the number of pending commands.
@@ -305,7 +300,7 @@ public final class ProposalTracker implements AutoCloseable {
   }
 
   private void fail(long token, ProposalFailure failure) {
-    PendingProposal rejected = remove(token);
+    PendingProposal rejected = pending.remove(token);
     if (rejected != null) {
       rejected.markCompleted();
       CallbackBatch tasks = new CallbackBatch();
@@ -322,14 +317,22 @@ public final class ProposalTracker implements AutoCloseable {
   }
 
   /// Fails commands that have exceeded the request timeout and retries parked ones. Called a few
-  /// times per second.
+  /// times per second, from one thread.
+  ///
+  /// The timeout detects a command that cannot be committed, so that its client can try another
+  /// member. A stalled applier is no sign of that, and a large command stalls every member's. So
+  /// the timeout starts over after a stall, as far as the caller's deadline allows (decision 9).
   public void tick(long nowNanos) {
     long timeoutNanos = limits.requestTimeout().toNanos();
+    if (backlog.ageNanos(nowNanos) >= STALL_NANOS) {
+      lastStallNanos = nowNanos;
+    }
+    boolean hasStalled = nowNanos - lastStallNanos < timeoutNanos;
     CallbackBatch tasks = new CallbackBatch();
     pending.forEach(
         (token, command) -> {
           long elapsedNanos = nowNanos - command.submittedNanos;
-          if (elapsedNanos >= timeoutNanos
+          if ((elapsedNanos >= timeoutNanos && !(hasStalled && command.isWithinDeadline()))
               || (elapsedNanos >= UPGRADE_TIMEOUT_NANOS && requiresUpgrade(command))) {
             expire(token, command, tasks);
           }
@@ -346,7 +349,7 @@ public final class ProposalTracker implements AutoCloseable {
     CallbackBatch tasks = new CallbackBatch();
     pending.forEach(
         (token, command) -> {
-          PendingProposal superseded = command.isParked() ? null : remove(token);
+          PendingProposal superseded = command.isParked() ? null : pending.remove(token);
           if (superseded != null) {
             superseded.markCompleted();
             superseded.fail(new ProposalFailure.SupersededBySnapshot(), tasks);
@@ -364,15 +367,7 @@ public final class ProposalTracker implements AutoCloseable {
     tasks.dispatch();
   }
 
-  private boolean isOverloaded(Priority priority, long nowNanos) {
-    return pending.size() >= ProposalLimits.effectiveLimit(limits.maxPending(), priority)
-        || backlog.bytes() > ProposalLimits.effectiveLimit(limits.maxBacklogBytes(), priority)
-        || backlog.ageNanos(nowNanos)
-            > ProposalLimits.effectiveLimit(limits.maxBacklogAge().toNanos(), priority);
-  }
-
   private void add(long token, PendingProposal command) {
-    pendingBytes.addAndGet(command.payload.size());
     pending.put(token, command);
     if (requiresUpgrade(command)) {
       park(token);
@@ -399,7 +394,7 @@ public final class ProposalTracker implements AutoCloseable {
   }
 
   private void failOnShutdown(long token, CallbackBatch tasks) {
-    PendingProposal stopped = remove(token);
+    PendingProposal stopped = pending.remove(token);
     if (stopped != null) {
       stopped.fail(
           stopped.markCompleted()
@@ -420,7 +415,7 @@ public final class ProposalTracker implements AutoCloseable {
         command.isTransaction && !command.isParked()
             ? Optional.of(lateResults.add(token, command.term()))
             : Optional.empty();
-    if (remove(token) == null) {
+    if (pending.remove(token) == null) {
       var unused = lateResults.remove(token);
     } else if (command.markCompleted()) {
       command.fail(
@@ -435,14 +430,6 @@ public final class ProposalTracker implements AutoCloseable {
               : ProposalFailure.TimeoutCause.UNKNOWN;
       command.fail(new ProposalFailure.TimedOut(cause, lateResult), tasks);
     }
-  }
-
-  private @Nullable PendingProposal remove(long token) {
-    PendingProposal removed = pending.remove(token);
-    if (removed != null) {
-      pendingBytes.addAndGet(-removed.payload.size());
-    }
-    return removed;
   }
 
   private static void reject(Executor eventLoop, Callback callback, ProposalFailure failure) {

@@ -72,6 +72,11 @@ public record ClusterState(
     return standby.isPresent() && standby.get().getPhase() != StandbyStatus.Phase.PROMOTED;
   }
 
+  /// Returns the cluster's [FeatureLevel], which is the initial one until a version has been set.
+  public int featureLevel() {
+    return version.map(ClusterVersion::getFeatureLevel).orElse(FeatureLevel.INITIAL);
+  }
+
   /// Returns whether the cluster is a standby that has only a part of its source's keys.
   public boolean isCopying() {
     return standby.isPresent() && (!standby.get().getHasCopy() || standby.get().hasLoad());

@@ -143,7 +143,7 @@ class ApplierTest {
     applier.close();
     assertThat(applyListener.all.getLast())
         .isEqualTo(new RecordingApplyListener.Notification.Applied(25));
-    assertThat(backlog.bytes()).isZero();
+    assertThat(backlog.ageNanos(System.nanoTime())).isZero();
   }
 
   @Test

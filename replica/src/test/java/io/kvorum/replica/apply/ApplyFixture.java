@@ -33,7 +33,6 @@ import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.ProposalId.Proposer;
 import io.kvorum.replica.command.Rejection;
-import io.kvorum.replica.kv.DeferredReadMerger;
 import io.kvorum.replica.kv.RangeConverter;
 import io.kvorum.replica.lease.LeaseRequestHandler;
 import io.kvorum.replica.lease.LessorLimits;
@@ -68,7 +67,7 @@ public final class ApplyFixture implements AutoCloseable {
 
   public final ManualLoop loop = new ManualLoop();
   final ManualLoop applyLoop = new ManualLoop();
-  public final ApplyInbox inbox = new ApplyInbox(INBOX_CAPACITY, new ApplyBacklog());
+  public final ApplyInbox inbox = new ApplyInbox(INBOX_CAPACITY);
 
   /// All proposed entries, including those not yet applied.
   public final List<Entry> log = new ArrayList<>();

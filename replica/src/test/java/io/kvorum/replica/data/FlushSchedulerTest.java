@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/// Tests when the state is flushed so that the log can be truncated (spec/operations.md §1.2).
+/// Tests when the state is flushed so that the log can be truncated.
 class FlushSchedulerTest {
   private final AtomicLong applied = new AtomicLong(1_000);
   private int flushes;

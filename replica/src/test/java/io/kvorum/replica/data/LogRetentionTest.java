@@ -30,7 +30,7 @@ class LogRetentionTest {
             index -> index + 1 < firstIndex ? Long.MAX_VALUE : Math.max(0, lastIndex - index) * MIB,
             () -> storeMib * MIB,
             _ -> isConnected);
-    LogRetention created = new LogRetention(sources, isShortLog);
+    LogRetention created = new LogRetention(sources, LogRetentionLimits.DEFAULTS, isShortLog);
     created.setPeers(List.of(PEER), 0);
     return created;
   }
@@ -101,7 +101,7 @@ class LogRetentionTest {
       retention = newRetention(false);
       storeMib = random.nextLong(1, 30_000);
       int rate = random.nextInt(1, 10);
-      writeAndFlush(LogRetention.MAX_BYTES / MIB + 1, NOT_PINNED);
+      writeAndFlush(LogRetentionLimits.DEFAULTS.maxBytes() / MIB + 1, NOT_PINNED);
 
       long applied = lastIndex;
       for (int transfer = random.nextInt(5, 3_000); transfer > 0; transfer--) {
@@ -127,6 +127,20 @@ class LogRetentionTest {
           .as("the allowance has ended")
           .isEqualTo(Math.clamp(storeMib, 48, 4096));
     }
+  }
+
+  @Test
+  void replayingPeerIsJustWithinTheLimit_writesPrecedeItsNextReport_logIsKept() {
+    storeMib = 100;
+    writeAndFlush(600, 0);
+    retention.onSnapshotDelivered(PEER, 0);
+    retention.onReport(PEER, 501);
+    retention.onReport(PEER, 511);
+    writeAndFlush(0, NOT_PINNED);
+
+    writeAndFlush(4, NOT_PINNED);
+
+    assertThat(firstIndex).isEqualTo(502);
   }
 
   @Test

@@ -7,12 +7,15 @@ import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
+import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.replica.RecordingLeaseCallback;
 import io.kvorum.replica.apply.ApplyFixture;
 import io.kvorum.replica.command.CommandCodec;
 import io.kvorum.replica.proto.command.LogCommand;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -47,6 +50,54 @@ class LeaseRequestHandlerTest {
 
     assertThat(fixture.keys()).isEmpty();
     assertThat(fixture.batchApplier.leases().registry().size()).isZero();
+  }
+
+  @Test
+  void leasesWithManyKeys_expireTogether_areRevokedWholeWithOtherWritesInBetween() {
+    int[] keyCounts = {3_000, 1_000, 5_000, 100};
+    for (int i = 0; i < keyCounts.length; i++) {
+      grant(1 + i, 10 + i);
+      attachKeys(1 + i, keyCounts[i]);
+    }
+    long revision = fixture.store.currentRevision();
+    List<Long> remainingKeys = new ArrayList<>();
+
+    fixture.leases.tick(fixture.clock.advance(Duration.ofSeconds(20)));
+    for (int round = 0; round < 3; round++) {
+      fixture.leases.tick(fixture.clock.advance(Duration.ofMillis(500)));
+      fixture.put("other", "1");
+      remainingKeys.add(fixture.store.liveKeyCount() - 1);
+    }
+
+    assertThat(remainingKeys).containsExactly(5_100L, 100L, 0L);
+    assertThat(fixture.store.currentRevision()).isEqualTo(revision + keyCounts.length + 3);
+  }
+
+  @Test
+  void leasesWithManyKeysExpire_leadershipIsLost_noMoreAreProposed() {
+    for (int lease = 1; lease <= 2; lease++) {
+      grant(lease, 10);
+      attachKeys(lease, 3_000);
+    }
+    fixture.leases.tick(fixture.clock.advance(Duration.ofSeconds(10)));
+    int logged = fixture.log.size();
+
+    fixture.becomeFollower(4);
+    fixture.applyAll();
+
+    assertThat(fixture.log).hasSize(logged);
+    assertThat(fixture.store.leaseCount()).isEqualTo(1);
+  }
+
+  private void attachKeys(long lease, int count) {
+    TxnRequest.Builder txn = TxnRequest.newBuilder();
+    for (int i = 0; i < count; i++) {
+      txn.addSuccessBuilder()
+          .getRequestPutBuilder()
+          .setKey(ApplyFixture.bytes(lease + "/" + i))
+          .setLease(lease);
+    }
+    fixture.executeSuccessfully(LogCommand.newBuilder().setTxn(txn));
   }
 
   @Test

@@ -21,11 +21,10 @@ class RequestSizesTest {
   }
 
   @Test
-  void largestRequest_withOverhead_fitsReadAndQueueLimits() {
+  void largestRequest_withOverhead_fitsReadLimits() {
     RequestSizes sizes = new RequestSizes(RequestSizes.MAX_REQUEST_BYTES);
 
     assertThat(sizes.maxDecodedBytes()).isGreaterThan(sizes.requestBytes());
     assertThat(sizes.maxReceivedBytes()).isGreaterThan(sizes.maxDecodedBytes());
-    assertThat(sizes.maxQueuedBytes()).isGreaterThan(sizes.requestBytes());
   }
 }

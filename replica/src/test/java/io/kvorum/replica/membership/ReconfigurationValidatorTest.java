@@ -33,6 +33,7 @@ class ReconfigurationValidatorTest {
 
   private final ManualClock clock = new ManualClock();
   private final PeerConnectionTracker connections = new PeerConnectionTracker(clock);
+  private final List<MemberId> behind = new ArrayList<>();
   private final List<Member> members = new ArrayList<>();
 
   private void voters(int count, int started) {
@@ -64,7 +65,8 @@ class ReconfigurationValidatorTest {
     ClusterState state =
         new ClusterState(
             Alarms.NONE, Membership.newBuilder().addAllMembers(members).build(), Optional.empty());
-    return new ReconfigurationValidator(SELF, checks, 1, () -> state, connections);
+    return new ReconfigurationValidator(
+        SELF, checks, 1, () -> state, connections, behind::contains);
   }
 
   private static MemberChange.Builder addChange(boolean learner) {
@@ -93,6 +95,19 @@ class ReconfigurationValidatorTest {
     clock.advance(Duration.ofSeconds(5));
 
     assertThat(rejectionOf(addChange(false)).map(Enum::name).orElse("")).isEqualTo(rejection);
+  }
+
+  @Test
+  void voterIsBehind_membershipChanged_countsAsDown() {
+    voters(3, 3);
+    connect(2, 3);
+    clock.advance(Duration.ofSeconds(5));
+
+    behind.add(new MemberId(3));
+
+    assertThat(rejectionOf(removeChange(2))).contains(MembershipError.UNHEALTHY);
+    assertThat(rejectionOf(addChange(false))).contains(MembershipError.UNHEALTHY);
+    assertThat(rejectionOf(removeChange(3))).isEmpty();
   }
 
   @Test

@@ -42,6 +42,8 @@ class ProposalTrackerTest {
   private static final int MAP_BUCKETS = 16;
   private static final ApplyResult APPLIED =
       new ApplyResult.Applied(PutResponse.getDefaultInstance(), 17);
+  private static final ProposalFailure TIMED_OUT =
+      new ProposalFailure.TimedOut(ProposalFailure.TimeoutCause.UNKNOWN);
 
   private final ManualClock clock = new ManualClock();
   private final ManualLoop loop = new ManualLoop();
@@ -87,7 +89,6 @@ class ProposalTrackerTest {
     loop.runAll();
     assertThat(first.events).containsExactly(APPLIED);
     assertThat(second.events).containsExactly(APPLIED);
-    assertThat(proposalTracker.pendingBytes()).isZero();
   }
 
   @Test
@@ -259,37 +260,61 @@ class ProposalTrackerTest {
   }
 
   @Test
-  void pendingCommandLimit_reached_onlyReserveRemains() {
-    proposalTracker = trackerWith(LIMITS.withMaxPending(2));
-    submitPut("a");
-    submitPut("b");
+  void applierBusyForAMinute_putWithALongerDeadline_waitsAndSucceeds() {
+    backlog.onBatchStarted(clock.getAsLong());
+    Outcome early = submitPutWithDeadline();
+    proposalTracker.tick(clock.advance(Duration.ofSeconds(30)));
+    Outcome late = submitPutWithDeadline();
+    proposalTracker.tick(clock.advance(Duration.ofSeconds(30)));
+    backlog.onIdle();
+    proposalTracker.tick(clock.advance(Duration.ofMillis(250)));
+    loop.runAll();
+    assertThat(late.events).isEmpty();
+    assertThat(early.events).isEmpty();
 
-    Outcome put = submitPut("c");
-    submitRevoke();
-    Outcome secondRevoke = submitRevoke();
+    CallbackBatch tasks = new CallbackBatch();
+    complete(0, tasks);
+    complete(1, tasks);
+    tasks.dispatch();
     loop.runAll();
 
-    assertThat(put.events).containsExactly(new ProposalFailure.TooManyRequests());
-    assertThat(tokens).hasSize(3);
-    assertThat(secondRevoke.events).containsExactly(new ProposalFailure.TooManyRequests());
+    assertThat(early.events).containsExactly(APPLIED);
+    assertThat(late.events).containsExactly(APPLIED);
   }
 
   @Test
-  void backlogOldOrLarge_putsAreRejected_revokesPass() {
-    backlog.onCommitted(10);
+  void applierBusy_deadlinePassesOrThereIsNone_putTimesOut() {
     backlog.onBatchStarted(clock.getAsLong());
-    clock.advance(Duration.ofMillis(5_001));
+    Outcome withoutDeadline = submitPut("a");
+    Outcome withDeadline = submitPutWithDeadline();
 
-    Outcome put = submitPut("a");
-    Outcome revoke = submitRevoke();
-    backlog.onApplied(10);
-    backlog.onIdle();
-    Outcome later = submitPut("b");
+    proposalTracker.tick(clock.advance(Duration.ofSeconds(7)));
+    assertThat(proposalTracker.pendingCount()).isEqualTo(1);
+    withDeadline.isWithinDeadline = false;
+    proposalTracker.tick(clock.advance(Duration.ofMillis(250)));
     loop.runAll();
 
-    assertThat(put.events).containsExactly(new ProposalFailure.TooManyRequests());
-    assertThat(revoke.events).isEmpty();
-    assertThat(later.events).isEmpty();
+    assertThat(withoutDeadline.events).containsExactly(TIMED_OUT);
+    assertThat(withDeadline.events).containsExactly(TIMED_OUT);
+  }
+
+  @Test
+  void applierHasCaughtUp_putWithALongDeadlineIsNotCommitted_timesOut() {
+    backlog.onBatchStarted(clock.getAsLong());
+    Outcome outcome = submitPutWithDeadline();
+    proposalTracker.tick(clock.advance(Duration.ofSeconds(3)));
+    backlog.onIdle();
+
+    proposalTracker.tick(clock.advance(Duration.ofSeconds(7)));
+    loop.runAll();
+
+    assertThat(outcome.events).containsExactly(TIMED_OUT);
+  }
+
+  private Outcome submitPutWithDeadline() {
+    Outcome outcome = submitPut("k");
+    outcome.isWithinDeadline = true;
+    return outcome;
   }
 
   @Test
@@ -452,10 +477,6 @@ class ProposalTrackerTest {
                     .setValue(ByteString.copyFrom(new byte[bytes]))));
   }
 
-  private Outcome submitRevoke() {
-    return submit(LogCommand.newBuilder().setLeaseRevoke(LeaseRevokeRequest.newBuilder().setID(7)));
-  }
-
   private Outcome submit(LogCommand.Builder command) {
     Outcome outcome = new Outcome();
     proposalTracker.submit(Principal.ANONYMOUS, command, loop, outcome);
@@ -464,6 +485,12 @@ class ProposalTrackerTest {
 
   private static final class Outcome implements ProposalTracker.Callback {
     final List<Object> events = new ArrayList<>();
+    boolean isWithinDeadline;
+
+    @Override
+    public boolean isWithinDeadline() {
+      return isWithinDeadline;
+    }
 
     @Override
     public void onApplied(ApplyResult result) {

@@ -26,6 +26,7 @@ public final class Violation extends AssertionError {
     ARCHIVE,
     BUDGET,
     ROUND_TRIPS,
+    CATCH_UP,
     LIVENESS,
     NO_UNEXPLAINED_FAILURE;
 

@@ -128,7 +128,7 @@ record DiskPath(SimulatedDisk disk, Path syntax) implements Path {
 
       @Override
       public long getTotalSpace() {
-        return SimulatedDisk.CAPACITY_BYTES;
+        return disk.capacityBytes();
       }
 
       @Override

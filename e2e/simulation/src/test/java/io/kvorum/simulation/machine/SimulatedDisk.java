@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// Changes to directories reach the disk in order, as on a journaling file system, and syncing a
 /// directory commits the journal up to its last change. File contents are lost sector by sector.
 public final class SimulatedDisk extends FileSystem implements StorageEngine.Provider {
-  public static final long CAPACITY_BYTES = 16L << 30;
+  private static final long CAPACITY_BYTES = 16L << 30;
 
   private final Scheduler scheduler = Scheduler.current();
   private final DiskProvider provider = new DiskProvider(this);
@@ -37,6 +37,7 @@ public final class SimulatedDisk extends FileSystem implements StorageEngine.Pro
   private final List<DirectoryChange> journal = new ArrayList<>();
   private final long normalSyncNanos = scheduler.logUniform(100_000, 10_000_000);
   private Supplier<MemoryEngine.Hooks> engineHooks = () -> MemoryEngine.Hooks.NONE;
+  private long capacityBytes = CAPACITY_BYTES;
   private long freeBytes = CAPACITY_BYTES;
   private long extraSyncNanos;
   private OptionalLong fixedSyncNanos = OptionalLong.empty();
@@ -104,10 +105,16 @@ public final class SimulatedDisk extends FileSystem implements StorageEngine.Pro
     freeBytes = bytes;
   }
 
+  /// Makes the disk so small that only `bytes` are free. A member's reserve shrinks with it.
+  public void shrinkUntilFree(long bytes) {
+    capacityBytes -= freeBytes - bytes;
+    freeBytes = bytes;
+  }
+
   public void heal() {
     extraSyncNanos = 0;
     isHung = false;
-    freeBytes = CAPACITY_BYTES;
+    freeBytes = capacityBytes;
   }
 
   void losePower() {
@@ -115,6 +122,10 @@ public final class SimulatedDisk extends FileSystem implements StorageEngine.Pro
     journal.subList(kept, journal.size()).reversed().forEach(change -> change.undo().run());
     journal.clear();
     root.loseUnsynced(scheduler, scheduler.random().nextInt(1, 4) / 3.0);
+  }
+
+  long capacityBytes() {
+    return capacityBytes;
   }
 
   long freeBytes() {

@@ -19,6 +19,7 @@ public final class SimulatedHost {
   private long wallOffsetNanos;
   private int costlyPort;
   private long nanosPerByte;
+  private long receivedBytesPerSecond = Long.MAX_VALUE;
   private boolean hasPower = true;
 
   SimulatedHost(SimulatedNetwork network, String name, InetAddress address, double clockRate) {
@@ -87,6 +88,15 @@ public final class SimulatedHost {
     if (port == costlyPort) {
       scheduler.sleep(bytes * nanosPerByte);
     }
+  }
+
+  /// Limits how fast each connection delivers to this host.
+  public void limitBandwidth(long bytesPerSecond) {
+    receivedBytesPerSecond = bytesPerSecond;
+  }
+
+  long nanosToReceive(int bytes) {
+    return bytes * 1_000_000_000L / receivedBytesPerSecond;
   }
 
   private long uptimeNanos() {

@@ -59,6 +59,11 @@ public final class SimulatedNetwork {
     windowBytes = 1 << 20;
   }
 
+  /// Sets how many bytes a sender can be ahead of the receiving application.
+  public void setWindowBytes(int bytes) {
+    windowBytes = bytes;
+  }
+
   /// Makes every packet between two of `distant` take `latency`, and all others almost no time.
   public void fixLatency(List<SimulatedHost> distant, Duration latency) {
     for (SimulatedHost from : distant) {

@@ -33,6 +33,7 @@ final class SimulatedSocket extends SocketChannel implements SimulatedSelector.S
   private @Nullable InetSocketAddress remote;
   private @Nullable SimulatedSocket peer;
   private int unreadByPeerBytes;
+  private long busyUntilNanos; // when the link has carried all that was sent
   private int lingerSeconds = -1;
   private boolean isConnecting;
   private boolean isRefused;
@@ -140,10 +141,13 @@ final class SimulatedSocket extends SocketChannel implements SimulatedSelector.S
 
   private void send(Kind kind, ByteBuffer bytes) {
     if (peer != null && process.host().hasPower()) {
-      long latencyNanos = latencyNanos();
-      inFlight.add(new Segment(kind, bytes, scheduler.nowNanos() + latencyNanos));
+      busyUntilNanos =
+          Math.max(busyUntilNanos, scheduler.nowNanos())
+              + peer.process.host().nanosToReceive(bytes.remaining());
+      long arrivalNanos = busyUntilNanos + latencyNanos();
+      inFlight.add(new Segment(kind, bytes, arrivalNanos));
       if (inFlight.size() == 1) {
-        scheduler.after(latencyNanos, this::deliver);
+        scheduler.after(arrivalNanos - scheduler.nowNanos(), this::deliver);
       }
     }
   }

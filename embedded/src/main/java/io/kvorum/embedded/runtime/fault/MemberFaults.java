@@ -6,7 +6,7 @@ import io.grpc.ServerServiceDefinition;
 import io.kvorum.embedded.Fault;
 import io.kvorum.embedded.TestMember;
 import io.kvorum.server.ServerHooks;
-import io.kvorum.server.transport.net.ClientPort;
+import io.kvorum.server.transport.net.ConnectionAdmitter;
 import io.netty.channel.Channel;
 import java.time.Duration;
 import java.util.Comparator;
@@ -77,7 +77,7 @@ public final class MemberFaults implements ServerHooks {
 
   /// See [TestMember#resetConnections].
   public void resetConnections() {
-    clients.forEach(ClientPort::reset);
+    clients.forEach(ConnectionAdmitter::reset);
   }
 
   void discardBlockedRequests() {

@@ -4,8 +4,9 @@ import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
-import io.kvorum.server.pipeline.admission.CallAccount;
-import io.kvorum.server.pipeline.admission.LoadCounter.MessageKind;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.LoadCounter.MessageKind;
+import io.kvorum.server.response.ResponseStream;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +41,7 @@ final class CallTracer extends ServerStreamTracer {
   @Override
   public Context filterContext(Context context) {
     account = CallAccount.KEY.get(context);
+    ResponseStream.trace(context, this);
     return context.withValue(KEY, this);
   }
 

@@ -1,7 +1,7 @@
 package io.kvorum.admin.clients;
 
-import io.kvorum.server.pipeline.admission.ConnectionAccount.ClientId;
-import io.kvorum.server.pipeline.admission.ConnectionActivity;
+import io.kvorum.server.admission.ConnectionAccount.ClientId;
+import io.kvorum.server.admission.ConnectionActivity;
 import java.util.Comparator;
 
 /// Identifies a client across its connections, however short-lived they are.

@@ -1,7 +1,7 @@
 package io.kvorum.admin.clients;
 
-import io.kvorum.server.pipeline.admission.LoadCounter;
-import io.kvorum.server.pipeline.admission.LoadCounter.MessageKind;
+import io.kvorum.server.admission.LoadCounter;
+import io.kvorum.server.admission.LoadCounter.MessageKind;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BiConsumer;

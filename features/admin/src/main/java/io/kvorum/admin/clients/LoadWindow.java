@@ -2,8 +2,8 @@ package io.kvorum.admin.clients;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.common.OwnerThread;
-import io.kvorum.server.pipeline.admission.LoadCounter;
-import io.kvorum.server.pipeline.admission.LoadCounter.MessageKind;
+import io.kvorum.server.admission.LoadCounter;
+import io.kvorum.server.admission.LoadCounter.MessageKind;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -8,7 +8,7 @@ import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.replica.kv.TxnPath;
-import io.kvorum.server.pipeline.admission.LoadCounter.MessageKind;
+import io.kvorum.server.admission.LoadCounter.MessageKind;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

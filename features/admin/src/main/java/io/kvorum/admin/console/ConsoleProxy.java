@@ -12,10 +12,10 @@ import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.replica.membership.ListenUrl;
-import io.kvorum.server.pipeline.api.RpcTable;
-import io.kvorum.server.transport.gateway.Gateway;
-import io.kvorum.server.transport.http.HttpEndpoints;
-import io.kvorum.server.transport.net.ClientPort;
+import io.kvorum.server.http.HttpEndpoints;
+import io.kvorum.server.http.gateway.Gateway;
+import io.kvorum.server.rpc.RpcTable;
+import io.kvorum.server.transport.grpc.ClientPort;
 import io.kvorum.server.transport.net.ListenerSpec;
 import io.kvorum.server.transport.net.ListenerSpec.GrpcServices;
 import io.kvorum.server.transport.net.NettyEventLoops;
@@ -37,6 +37,7 @@ public final class ConsoleProxy implements AutoCloseable {
       new PortLimits(
           /* maxConnections= */ 256,
           /* memoryBytes= */ 256L << 20,
+          /* responseBytes= */ 0, // it forwards whole messages
           /* maxStreamsPerConnection= */ 100,
           /* maxMessageBytes= */ 16 << 20,
           new PortLimits.KeepAlive(Duration.ofSeconds(5), Duration.ZERO, Duration.ZERO),

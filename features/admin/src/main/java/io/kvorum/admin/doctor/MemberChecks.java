@@ -220,8 +220,10 @@ final class MemberChecks {
             "%s is more than %s behind, with %s to apply. Its reads are slow or stale."
                 .formatted(
                     name(report), delay, count(cluster.lagEntries(report), "committed command")),
-            "A member that has just started catches up by itself. Otherwise, check its disk, CPU,"
-                + " and network, and find the source of the load with `kvorum ctl top`.");
+            report.getDisk().getDataSpace().getNearlyFull()
+                ? "Make room on its data disk. It may be unable to catch up until then."
+                : "A member that has just started catches up by itself. Otherwise, check its disk, CPU,"
+                    + " and network, and find the source of the load with `kvorum ctl top`.");
       }
     }
     if (cluster.reports().size() > 1) {

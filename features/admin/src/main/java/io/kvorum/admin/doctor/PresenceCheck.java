@@ -8,15 +8,17 @@ import io.kvorum.replica.proto.peer.ServerStatus;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.health.ClusterReport;
 import io.kvorum.server.health.Findings;
+import io.kvorum.server.lifecycle.ServerState;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/// Checks that each member is connected and serves clients. Each member is in one of five cases:
+/// Checks that each member is connected and serves clients. Each member is in one of six cases:
 ///
 /// - *connected:* it has sent a health report.
 /// - *repairing:* it has told a peer that it is repairing its store.
 /// - *incompatible:* it has replied to a handshake, with an unsupported peer protocol.
+/// - *loading:* it has said at a peer URL that it is opening its data or replaying its log.
 /// - *disconnected:* it has sent no report, but has responded with its status at a peer URL.
 /// - *unreachable:* it has not responded at all.
 ///
@@ -33,9 +35,9 @@ final class PresenceCheck {
 
   private static final String RESOLVE_CONFLICT =
       KEEP_DATA
-          + " If this lasts, stop it, back it up with `kvorum snapshot save FILE --data-dir=DIR`, and"
-          + " decide which data to keep, as described in the runbook \"A member is rejected by its"
-          + " peers\".";
+          + " If this lasts, stop it, back it up with `kvorum snapshot save FILE --data-dir=DIR`,"
+          + " and decide which data to keep, as described in the runbook \"A member is rejected by"
+          + " its peers\".";
 
   private final ClusterReport cluster;
   private final Findings findings = new Findings("members");
@@ -56,6 +58,8 @@ final class PresenceCheck {
         check.repairing(member);
       } else if (mismatch.isPresent()) {
         check.incompatible(member, mismatch.get());
+      } else if (status.filter(PresenceCheck::isLoading).isPresent()) {
+        check.loading(member, status.orElseThrow());
       } else if (status.isPresent()) {
         check.disconnected(member, status.get());
       } else if (cluster.isSlow(member)) {
@@ -87,6 +91,14 @@ final class PresenceCheck {
           subject(member) + " serves clients." + describe(rejections),
           RESOLVE_CONFLICT);
     }
+    String description = report.getHealth().getStateDescription();
+    if (state.equals("serving") && !List.of("", "serving").contains(description)) {
+      findings.add(
+          Severity.WARNING,
+          "%s is %s.".formatted(subject(member), description),
+          "Avoid restarting the leader, because the transfer would start over. If it makes no"
+              + " progress, see the other findings and the logs of both.");
+    }
     if (member.getReplacement()) {
       findings.add(
           Severity.INFO,
@@ -98,7 +110,9 @@ final class PresenceCheck {
   private void repairing(Member member) {
     findings.add(
         Severity.WARNING,
-        subject(member) + " has a damaged store, and does not serve until it has been repaired.",
+        subject(member)
+            + " has a damaged store, and does not serve until it has been repaired."
+            + cluster.statusOf(member).map(it -> " It is " + it.getDescription() + ".").orElse(""),
         "It repairs itself with a snapshot. If that takes long, its log and its /readyz"
             + " endpoint say what it is waiting for.");
   }
@@ -120,6 +134,19 @@ final class PresenceCheck {
             ? "Restart it with the build that %s runs, on its existing data directory."
                 .formatted(cluster.observer())
             : QuorumCheck.UPGRADE_AT_ONCE);
+  }
+
+  private static boolean isLoading(ServerStatus status) {
+    String prefix = new ServerState.Checking(ServerState.Checking.OWN_DATA).description();
+    return status.getDescription().startsWith(prefix);
+  }
+
+  private void loading(Member member, ServerStatus status) {
+    findings.add(
+        Severity.WARNING,
+        "%s is starting. It is %s.".formatted(subject(member), status.getDescription()),
+        "It connects by itself when it has finished. Do not restart it, because that would repeat"
+            + " the work. If it makes no progress, check its disk and its log.");
   }
 
   private void disconnected(Member member, ServerStatus status) {
@@ -177,8 +204,9 @@ final class PresenceCheck {
           Severity.WARNING,
           subject(member) + " " + absence,
           "Check its process, its /readyz endpoint, its log, and the network. Keep its data"
-              + " directory: if the others were restored or rolled back, it may have writes that they"
-              + " lack. Only if its data is lost for good and the others have a quorum, remove it with "
+              + " directory: if the others were restored or rolled back, it may have writes that"
+              + " they lack. Only if its data is lost for good and the others have a quorum, remove"
+              + " it with "
               + removal
               + " and add a new member with `kvorum server --join URL`.");
     }

@@ -8,7 +8,7 @@ import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.health.ClusterReport;
 import io.kvorum.server.health.Findings;
 import io.kvorum.server.health.QuorumStatus;
-import io.kvorum.server.member.lifecycle.Remedies;
+import io.kvorum.server.lifecycle.Remedies;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -40,6 +40,9 @@ final class QuorumCheck {
   /// The voters that responded, but whose disks are stalled.
   private final List<String> stalled;
 
+  /// The voters that responded, but have to catch up.
+  private final List<String> behind;
+
   QuorumCheck(ClusterReport cluster) {
     this.observer = cluster.observer();
     this.quorum = cluster.quorum();
@@ -50,6 +53,7 @@ final class QuorumCheck {
     this.disconnected = absentVoters(cluster, isCompatible.and(hasStatus));
     this.incompatible = absentVoters(cluster, isCompatible.negate());
     this.stalled = quorum.stalled().stream().map(ClusterReport::name).toList();
+    this.behind = quorum.behind().stream().map(ClusterReport::name).toList();
   }
 
   private static List<String> absentVoters(ClusterReport cluster, Predicate<Member> condition) {
@@ -76,7 +80,8 @@ final class QuorumCheck {
   String summary() {
     if (isSplitByProtocol()) {
       return observer
-          + " cannot reach a quorum, because the members speak different versions of the peer protocol.";
+          + " cannot reach a quorum, because the members speak different versions of the peer"
+          + " protocol.";
     }
     return switch (quorum.state()) {
       case HELD ->
@@ -130,8 +135,11 @@ final class QuorumCheck {
           findings.add(
               Severity.CRITICAL,
               availability + " Writes and linearizable reads fail until a quorum is available.",
-              "Restart the members that are down, repair stalled disks and the network, "
-                  + LAST_RESORT);
+              available() + behind.size() >= quorum.size()
+                  ? "Restart the members that are down, and let those that are behind catch up. Do"
+                      + " not restart the leader."
+                  : "Restart the members that are down, repair stalled disks and the network, "
+                      + LAST_RESORT);
     }
     return findings;
   }
@@ -168,6 +176,9 @@ final class QuorumCheck {
     }
     if (!stalled.isEmpty()) {
       causes.add(subjects(stalled, "has a stalled disk", "have stalled disks"));
+    }
+    if (!behind.isEmpty()) {
+      causes.add(subjects(behind, "has", "have") + " yet to catch up");
     }
     return available()
         + " of "

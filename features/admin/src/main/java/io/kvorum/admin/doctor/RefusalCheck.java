@@ -5,10 +5,10 @@ import static io.kvorum.proto.health.Finding.Severity.WARNING;
 
 import io.kvorum.proto.health.Finding.Severity;
 import io.kvorum.replica.proto.peer.HealthReport;
+import io.kvorum.server.admission.Refusals.Reason;
 import io.kvorum.server.health.ClusterReport;
 import io.kvorum.server.health.Findings;
 import io.kvorum.server.health.Phrases;
-import io.kvorum.server.pipeline.admission.Refusals.Reason;
 import java.time.Duration;
 import java.util.Arrays;
 

@@ -1,32 +1,26 @@
 package io.kvorum.admin.inspect;
 
+import com.google.protobuf.MessageLite;
 import io.grpc.Context;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.RevisionOutOfRangeException;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.pipeline.GrpcErrors;
-import io.kvorum.server.pipeline.ResponseMemoryLimiter;
+import io.kvorum.server.pipeline.ReadTask;
 import io.kvorum.server.pipeline.ServiceContext;
-import io.kvorum.server.pipeline.UnexpectedFailures;
-import io.kvorum.server.pipeline.admission.CallAccount;
-import io.kvorum.server.pipeline.admission.MemoryBudget;
+import io.kvorum.server.response.Piece;
+import io.kvorum.server.response.ResponseSource;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 
-/// Runs a [StoreScan] and sends its responses (decision 26).
-///
-/// ```
-/// read index ──▶ step (bulk pool) ──▶ send (event loop) ──last step──▶ done
-///                  ▲                    │
-///                  └── client is ready ─┘
-/// ```
+/// Produces the responses of a [StoreScan] (decision 26). For each piece, it waits for memory, runs
+/// a step on the bulk pool, and commits that on the event loop.
 ///
 /// The caller is authenticated once, so the scan survives the expiry of its token, but each step
 /// checks its permissions again. Confined to the call's event loop, except for [#runStep].
-final class ScanStream<T> {
+final class ScanStream<T extends MessageLite> implements ResponseSource {
   /// The number of keys of the maximum size for which a step reserves memory, in addition to its
   /// response. They are the last item of the response, the position at which to resume, and the end
   /// of a page. The reservation covers them until the step has returned to the event loop, where
@@ -36,136 +30,93 @@ final class ScanStream<T> {
   private final ServiceContext context;
   private final Function<ReadTxn, RevisionResolver> resolvers;
   private final StoreScan<T> scan;
-  private final ServerCallStreamObserver<T> call;
   private final long extraKeyBytes;
   private final Executor loop;
   private final Context credentials;
-  private final ResponseMemoryLimiter memory;
   private final CallAccount account = CallAccount.current();
-
   private long chargedBytes;
-  private boolean isWaiting = true; // for the read index or a step
-  private boolean isDone;
+  private volatile boolean isClosed;
 
+  /// Must be called from the call's handler.
   ScanStream(
       ServiceContext context,
       Function<ReadTxn, RevisionResolver> resolvers,
       StoreScan<T> scan,
-      ServerCallStreamObserver<T> call,
       int maxKeyBytes) {
     this.context = context;
     this.resolvers = resolvers;
     this.scan = scan;
-    this.call = call;
     this.extraKeyBytes = (long) EXTRA_KEYS_PER_STEP * maxKeyBytes;
     this.loop = context.loops().current();
     this.credentials = context.access().longLivedContext();
-    this.memory = new ResponseMemoryLimiter(context.readBudget(), loop, this::advance);
   }
 
-  /// Starts the scan. Must be called from the call's handler.
-  void start() {
-    call.setOnCancelHandler(this::onClose);
-    call.setOnCloseHandler(this::onClose);
-    call.setOnReadyHandler(this::advance);
-    if (chargeState()) {
-      context.reads().runLinearizable(this::resume, this::fail);
-    }
-  }
-
-  /// Charges any growth of the scan's state to the client. If that exceeds the client's share,
-  /// fails the call and returns false.
-  private boolean chargeState() {
+  /// Charges any growth of the scan's state to the client. Returns false if that exceeds the
+  /// client's share.
+  boolean tryChargeState() {
     long growthBytes = scan.retainedBytes() - chargedBytes;
-    if (growthBytes <= 0) {
-      return true;
-    }
-    if (!account.tryCharge(growthBytes)) {
-      fail(GrpcErrors.TOO_MANY_REQUESTS);
+    if (growthBytes > 0 && !account.tryCharge(growthBytes)) {
       return false;
     }
-    chargedBytes += growthBytes;
+    chargedBytes += Math.max(0, growthBytes);
     return true;
   }
 
-  private void resume() {
-    isWaiting = false;
-    advance();
+  /// A response is briefly in memory twice: as objects, and encoded.
+  @Override
+  public CompletableFuture<Boolean> read(Piece piece) {
+    return piece
+        .reserve(2 * scan.maxResponseBytes() + extraKeyBytes)
+        .thenCompose(
+            granted -> ReadTask.submit(credentials, context.pools().bulkReads(), this::runStep))
+        .thenComposeAsync(this::commit, loop)
+        .thenApply(
+            step -> {
+              step.response().ifPresent(piece::add);
+              return !step.isLast();
+            });
   }
 
-  /// Starts the next step, provided that the client is ready for a response and that there is
-  /// memory for one. This is called again whenever either may have changed.
-  private void advance() {
-    if (isWaiting || isDone || !call.isReady()) {
-      return;
-    }
-    memory.onDrained();
-    long bytes = scan.maxResponseBytes() + extraKeyBytes;
-    if (!memory.tryAcquire(new MemoryBudget.Size(bytes, bytes))) {
-      return;
-    }
-    isWaiting = true;
-    try {
-      credentials.run(() -> context.pools().bulkReads().execute(this::runStep));
-    } catch (RejectedExecutionException e) {
-      fail(GrpcErrors.STOPPED);
-    }
-  }
-
-  private void runStep() {
-    if (call.isCancelled()) {
-      return;
-    }
+  private StoreScan.Step<T> runStep() {
+    checkOpen();
     try (ReadTxn txn = context.access().pinHistory()) {
       RevisionResolver resolver = resolvers.apply(txn);
       try {
-        StoreScan.Step<T> step =
-            scan.next(
-                new StoreScan.View(
-                    txn,
-                    context.access().readableParts(txn, scan.range()),
-                    context.headers().at(txn.currentRevision()),
-                    resolver));
-        loop.execute(() -> commit(step));
+        return scan.next(
+            new StoreScan.View(
+                txn,
+                context.access().readableParts(txn, scan.range()),
+                context.headers().at(txn.currentRevision()),
+                resolver));
       } catch (RevisionOutOfRangeException e) {
         throw resolver.unavailable(e.requestedRevision());
       }
-    } catch (StatusRuntimeException e) {
-      loop.execute(() -> fail(e.getStatus()));
-    } catch (RuntimeException | StackOverflowError e) {
-      Status status = UnexpectedFailures.toStatus(e);
-      loop.execute(() -> fail(status));
     }
   }
 
-  private void commit(StoreScan.Step<T> step) {
-    if (!isDone && (step.isLast() || chargeState())) {
-      credentials.run(() -> scan.commit(step, this::send, this::fail));
+  private CompletableFuture<StoreScan.Step<T>> commit(StoreScan.Step<T> step) {
+    checkOpen();
+    if (!step.isLast() && !tryChargeState()) {
+      throw GrpcErrors.TOO_MANY_REQUESTS.asRuntimeException();
+    }
+    CompletableFuture<StoreScan.Step<T>> committed = new CompletableFuture<>();
+    credentials.run(
+        () ->
+            scan.commit(
+                step,
+                committed::complete,
+                failure -> committed.completeExceptionally(failure.asRuntimeException())));
+    return committed;
+  }
+
+  private void checkOpen() {
+    if (isClosed) {
+      throw Status.CANCELLED.asRuntimeException();
     }
   }
 
-  private void send(StoreScan.Step<T> step) {
-    if (isDone) {
-      return;
-    }
-    step.response().ifPresent(call::onNext);
-    if (step.isLast()) {
-      isDone = true;
-      call.onCompleted();
-    } else {
-      resume();
-    }
-  }
-
-  private void fail(Status status) {
-    if (!isDone) {
-      isDone = true;
-      call.onError(status.asRuntimeException());
-    }
-  }
-
-  private void onClose() {
-    isDone = true;
-    memory.release();
+  @Override
+  public void close() {
+    isClosed = true;
   }
 }

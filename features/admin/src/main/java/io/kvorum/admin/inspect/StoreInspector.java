@@ -1,8 +1,8 @@
 package io.kvorum.admin.inspect;
 
+import com.google.protobuf.MessageLite;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.proto.admin.DiffRequest;
@@ -113,11 +113,12 @@ public final class StoreInspector {
   }
 
   public void show(ShowRequest request, StreamObserver<ShowResponse> observer) {
-    start(() -> new ShowScan(request), observer);
+    start(() -> new ShowScan(request), observer, ShowResponse.getDefaultInstance());
   }
 
   public void list(ListRequest request, StreamObserver<ListResponse> observer) {
-    start(() -> new ListScan(request, this::storeUsage), observer);
+    start(
+        () -> new ListScan(request, this::storeUsage), observer, ListResponse.getDefaultInstance());
   }
 
   /// Returns empty unless the caller has the root role, because the sizes cover all keys.
@@ -136,46 +137,58 @@ public final class StoreInspector {
   }
 
   public void search(SearchRequest request, StreamObserver<SearchResponse> observer) {
-    start(() -> new SearchScan(request, context.nanoClock()), observer);
+    start(
+        () -> new SearchScan(request, context.nanoClock()),
+        observer,
+        SearchResponse.getDefaultInstance());
   }
 
   public void leases(LeasesRequest request, StreamObserver<LeasesResponse> observer) {
-    start(() -> new LeaseScan(request), observer);
+    start(() -> new LeaseScan(request), observer, LeasesResponse.getDefaultInstance());
   }
 
   public void locks(LocksRequest request, StreamObserver<LocksResponse> observer) {
-    start(() -> new LockScan(request), observer);
+    start(() -> new LockScan(request), observer, LocksResponse.getDefaultInstance());
   }
 
   public void history(HistoryRequest request, StreamObserver<HistoryResponse> observer) {
-    start(() -> new HistoryScan(request), observer);
+    start(() -> new HistoryScan(request), observer, HistoryResponse.getDefaultInstance());
   }
 
   public void diff(DiffRequest request, StreamObserver<DiffResponse> observer) {
-    start(() -> new DiffScan(request), observer);
+    start(() -> new DiffScan(request), observer, DiffResponse.getDefaultInstance());
   }
 
   public void rollback(RollbackRequest request, StreamObserver<RollbackResponse> observer) {
     RollbackQueue queue = new RollbackQueue(maxTxnOperations, sizes.requestBytes());
-    start(() -> new RollbackScan(request, context, queue), observer);
+    start(
+        () -> new RollbackScan(request, context, queue),
+        observer,
+        RollbackResponse.getDefaultInstance());
   }
 
   public void historyUsage(
       HistoryUsageRequest request, StreamObserver<HistoryUsageResponse> observer) {
-    start(() -> new HistoryUsageScan(request), observer);
+    start(() -> new HistoryUsageScan(request), observer, HistoryUsageResponse.getDefaultInstance());
   }
 
-  private <T> void start(Supplier<StoreScan<T>> factory, StreamObserver<T> observer) {
+  private <T extends MessageLite> void start(
+      Supplier<StoreScan<T>> factory, StreamObserver<T> observer, T placeholder) {
     try {
-      start(factory.get(), observer);
+      start(factory.get(), observer, placeholder);
     } catch (StatusRuntimeException e) {
       observer.onError(e);
     }
   }
 
-  <T> void start(StoreScan<T> scan, StreamObserver<T> observer) {
-    var call = (ServerCallStreamObserver<T>) observer;
-    new ScanStream<>(context, this::resolver, scan, call, sizes.requestBytes()).start();
+  <T extends MessageLite> void start(StoreScan<T> scan, StreamObserver<T> observer, T placeholder) {
+    Reply<T> reply = Reply.to(observer);
+    ScanStream<T> stream = new ScanStream<>(context, this::resolver, scan, sizes.requestBytes());
+    if (stream.tryChargeState()) {
+      context.reads().runLinearizable(reply, () -> reply.send(stream, placeholder));
+    } else {
+      reply.fail(GrpcErrors.TOO_MANY_REQUESTS);
+    }
   }
 
   private RevisionResolver resolver(ReadTxn txn) {

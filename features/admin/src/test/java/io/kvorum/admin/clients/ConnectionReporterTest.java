@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kvorum.proto.admin.Connection;
 import io.kvorum.proto.admin.MemberClients;
 import io.kvorum.replica.peer.PeerRpc;
-import io.kvorum.server.pipeline.admission.ClientBudget;
-import io.kvorum.server.pipeline.admission.ConnectionAccount;
-import io.kvorum.server.pipeline.admission.LoadCounter.MessageKind;
+import io.kvorum.server.admission.ConnectionAccount;
+import io.kvorum.server.admission.LoadCounter.MessageKind;
+import io.kvorum.server.admission.MemoryLedger;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class ConnectionReporterTest {
   private static final int CONNECTIONS = 10_000;
 
-  private final ClientBudget budget = new ClientBudget(1 << 20, 2 * CONNECTIONS);
+  private final MemoryLedger budget = new MemoryLedger(1 << 20, 0, 2 * CONNECTIONS);
   private final ConnectionReporter reporter =
       new ConnectionReporter(budget::connections, Map::of, 1_000_000, Runnable::run);
 

@@ -1,6 +1,6 @@
 package io.kvorum.admin.clients;
 
-import static io.kvorum.server.pipeline.admission.LoadCounter.MessageKind.READ_REQUEST;
+import static io.kvorum.server.admission.LoadCounter.MessageKind.READ_REQUEST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.HashMap;

@@ -1,10 +1,10 @@
 package io.kvorum.admin.clients;
 
 import static com.google.protobuf.ByteString.copyFromUtf8;
-import static io.kvorum.server.pipeline.admission.LoadCounter.MessageKind.OTHER_REQUEST;
-import static io.kvorum.server.pipeline.admission.LoadCounter.MessageKind.READ_REQUEST;
-import static io.kvorum.server.pipeline.admission.LoadCounter.MessageKind.RESPONSE;
-import static io.kvorum.server.pipeline.admission.LoadCounter.MessageKind.WRITE_REQUEST;
+import static io.kvorum.server.admission.LoadCounter.MessageKind.OTHER_REQUEST;
+import static io.kvorum.server.admission.LoadCounter.MessageKind.READ_REQUEST;
+import static io.kvorum.server.admission.LoadCounter.MessageKind.RESPONSE;
+import static io.kvorum.server.admission.LoadCounter.MessageKind.WRITE_REQUEST;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.proto.admin.ClientLoad;

@@ -7,7 +7,7 @@ import com.google.protobuf.TextFormat;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.TxnRequest;
-import io.kvorum.server.pipeline.admission.LoadCounter.MessageKind;
+import io.kvorum.server.admission.LoadCounter.MessageKind;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

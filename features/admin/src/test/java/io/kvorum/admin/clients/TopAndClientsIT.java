@@ -51,7 +51,7 @@ import io.kvorum.server.EmbeddedMember;
 import io.kvorum.server.JsonChannel;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.member.StartupException;
-import io.kvorum.server.pipeline.api.RpcTable;
+import io.kvorum.server.rpc.RpcTable;
 import java.io.IOException;
 import java.net.UnixDomainSocketAddress;
 import java.net.http.HttpClient;

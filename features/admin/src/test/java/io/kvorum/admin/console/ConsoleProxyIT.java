@@ -29,7 +29,7 @@ import io.kvorum.proto.etcd.SnapshotResponse;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.EmbeddedMember;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.pipeline.api.RpcTable;
+import io.kvorum.server.rpc.RpcTable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

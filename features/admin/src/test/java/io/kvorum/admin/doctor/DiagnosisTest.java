@@ -18,9 +18,9 @@ import io.kvorum.replica.peer.PeerBroadcaster.MemberResponse;
 import io.kvorum.replica.proto.peer.HealthReport;
 import io.kvorum.replica.proto.peer.ServerStatus;
 import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.server.admission.Refusals;
 import io.kvorum.server.health.ClusterReport;
 import io.kvorum.server.health.DiagnosticCheck;
-import io.kvorum.server.pipeline.admission.Refusals;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -223,7 +223,8 @@ class DiagnosisTest {
             "quota: The store uses 1.0 MiB, which is 1% of the 100.0 MiB quota of n1.",
             "compaction: The history is compacted automatically.",
             "undo: Undo reaches back to revision 17, 24 hours ago.",
-            "snapshot: A joining member downloads a snapshot of about 1.0 MiB before compression, including 0 bytes for the undo window.",
+            "snapshot: A joining member downloads a snapshot of about 1.0 MiB before compression,"
+                + " including 0 bytes for the undo window.",
             "refusals: No member that responds has refused a client in the last hour.",
             "backup: The latest known backup was downloaded from n1 3 minutes ago.",
             "certificates: The first certificate expires in 14 days.",
@@ -237,7 +238,8 @@ class DiagnosisTest {
 
     assertThat(diagnose().getFindings(0).getMessage())
         .isEqualTo(
-            "Undo reaches back to revision 40, 10 minutes ago. The undo window of n3 was cut short to free disk space.");
+            "Undo reaches back to revision 40, 10 minutes ago. The undo window of n3 was cut short"
+                + " to free disk space.");
     assertThat(diagnose(/* isRoot= */ false).getFindings(0).getMessage())
         .contains("For you, the history starts at the latest compaction.");
   }
@@ -251,7 +253,8 @@ class DiagnosisTest {
     assertThat(diagnose().getFindingsList())
         .extracting(Finding::getMessage)
         .contains(
-            "A joining member downloads a snapshot of about 6.0 MiB before compression, including 5.0 MiB for the undo window.");
+            "A joining member downloads a snapshot of about 6.0 MiB before compression, including"
+                + " 5.0 MiB for the undo window.");
   }
 
   @Test
@@ -261,7 +264,9 @@ class DiagnosisTest {
 
     assertThat(diagnose().getFindings(0).getMessage())
         .isEqualTo(
-            "Undo reaches back to revision 40, 10 minutes ago. The undo window of n3 is much shorter than that of n2, which reaches revision 17. That is normal after a snapshot.");
+            "Undo reaches back to revision 40, 10 minutes ago. The undo window of n3 is much"
+                + " shorter than that of n2, which reaches revision 17. That is normal after a"
+                + " snapshot.");
   }
 
   private void refuse(int id, String reason, long count, Duration age) {
@@ -278,7 +283,8 @@ class DiagnosisTest {
     assertOnlyProblem(
         WARNING,
         "refusals",
-        "n3 rejected a call because it was overloaded. It has done so 17 times since it started, most recently 59 seconds ago, to user alice.",
+        "n3 rejected a call because it was overloaded. It has done so 17 times since it started,"
+            + " most recently 59 seconds ago, to user alice.",
         "kvorum ctl top");
   }
 
@@ -577,7 +583,44 @@ class DiagnosisTest {
   void followerUnawareOfOldCommits_diagnosed_isLagging() {
     change(3, "raft { commit_index: 799 earlier_commit_index: 799 applied_index: 799 }");
 
+    assertThat(problems()).containsExactly("WARNING quorum", "WARNING lag");
+    assertThat(diagnose().getFailureTolerance()).isZero();
+    assertThat(worst().getMessage()).contains("2 of 3", "n3 has yet to catch up");
+    assertThat(diagnose().getFindings(1).getMessage())
+        .contains("n3 is more than 5 seconds behind, with 101 ");
+  }
+
+  @Test
+  void followerOnlySlowToApply_diagnosed_isAvailable() {
+    change(3, "raft { applied_index: 799 }");
+
     assertOnlyProblem(WARNING, "lag", "n3 is more than 5 seconds behind, with 101 ", "ctl top");
+    assertThat(diagnose().getFailureTolerance()).isOne();
+  }
+
+  @Test
+  void oneVoterDownAndOneBehind_leaderCommitsNothing_quorumIsLostUntilItCatchesUp() {
+    changeAll("raft { earlier_commit_index: 900 }");
+    change(1, "raft { commit_index: 5 earlier_commit_index: 5 applied_index: 5 }");
+    stop(3);
+
+    assertThat(diagnose().getVerdict()).contains("cannot accept writes");
+    assertThat(worst().getRemedy()).contains("catch up").doesNotContain("force");
+  }
+
+  @Test
+  void receiverWithoutRoom_diagnosed_namesTheDiskAndPromisesNoCatchUp() {
+    change(
+        3,
+        """
+        health { state: 'serving' state_description: 'unable to receive a snapshot' }
+        raft { commit_index: 5 earlier_commit_index: 5 applied_index: 5 }
+        disk { data_space { nearly_full: true free_bytes: 1048576 recovery_bytes: 2097152 } }
+        """);
+
+    assertThat(diagnose().toString())
+        .contains("Member n3 is unable to receive a snapshot.", "Make room on its data disk")
+        .doesNotContain("by itself", "can tolerate");
   }
 
   @Test
@@ -694,10 +737,12 @@ class DiagnosisTest {
   void repairingMember_diagnosed_isNotTakenForOneThatIsDown() {
     stop(3);
     change(2, "repairing_peers: 3");
+    statuses.put(3L, ServerStatus.newBuilder().setDescription("at 1 of 2 GiB").build());
 
     assertThat(diagnose().getFindingsList())
         .map(Finding::getMessage)
-        .anyMatch(message -> message.startsWith("Member n3 has a damaged store"));
+        .anyMatch(
+            message -> message.matches("Member n3 has a damaged store.* It is at 1 of 2 GiB."));
   }
 
   @Test
@@ -740,7 +785,8 @@ class DiagnosisTest {
     change(1, archive(500, 1000, "interval_millis: 1000"));
     change(
         2,
-        "backups { base_interval_millis: 3600000 error: 'cannot list the archive: no credentials' }");
+        "backups { base_interval_millis: 3600000 error: 'cannot list the archive: no credentials'"
+            + " }");
 
     assertOnlyProblem(
         WARNING, "backup", "n2 cannot list the archive: no credentials.", "--archive");
@@ -796,7 +842,8 @@ class DiagnosisTest {
         .extracting(Finding::getMessage)
         .contains(
             "The members disagree about --archive-keep: 100 on n1 and n2; 24 on n3.",
-            "Nothing is pruned from the archive, because the members disagree about --archive-keep.");
+            "Nothing is pruned from the archive, because the members disagree about"
+                + " --archive-keep.");
   }
 
   @Test
@@ -926,7 +973,8 @@ class DiagnosisTest {
   void clientCertificatesOnLoopback_diagnosed_blamesNoLocalProcess() {
     reports.values().forEach(HealthReport.Builder::clearListeners);
     changeAll(
-        "auth_enabled: false listeners { url: 'https://127.0.0.1:2379' tls: true mutual_tls: true }");
+        "auth_enabled: false listeners { url: 'https://127.0.0.1:2379' tls: true mutual_tls: true"
+            + " }");
 
     assertOnlyProblem(INFO, "auth", "so any client with a trusted certificate can", "auth enable");
   }

@@ -17,9 +17,9 @@ import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.DiffRequest;
 import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.SearchRequest;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.MemoryLedger;
 import io.kvorum.server.pipeline.ApiServerFixture;
-import io.kvorum.server.pipeline.admission.CallAccount;
-import io.kvorum.server.pipeline.admission.ClientBudget;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Iterator;
@@ -42,7 +42,7 @@ class ScanMemoryIT {
     @Override
     public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
         ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
-      account = new ClientBudget(64 << 20, 100).open("10.0.0.7", () -> {}).openCall();
+      account = new MemoryLedger(64 << 20, 0, 100).open("10.0.0.7", () -> {}).openCall();
       Context context = Context.current().withValue(CallAccount.KEY, account);
       return Contexts.interceptCall(context, call, headers, next);
     }

@@ -17,18 +17,20 @@ import io.kvorum.proto.admin.Child;
 import io.kvorum.proto.admin.ListRequest;
 import io.kvorum.proto.admin.ListResponse;
 import io.kvorum.replica.auth.AuthRecords;
+import io.kvorum.replica.kv.TxnPath.Step;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.Purpose;
+import io.kvorum.server.admission.Reservation;
 import io.kvorum.server.pipeline.ApiServerFixture;
 import io.kvorum.server.pipeline.Calls;
 import io.kvorum.server.pipeline.ServiceContext;
-import io.kvorum.server.pipeline.admission.CallAccount;
-import io.kvorum.server.pipeline.admission.ClientBudget;
-import io.kvorum.server.pipeline.admission.MemoryBudget;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -45,13 +47,12 @@ class ScanStreamIT {
 
   private final AtomicInteger steps = new AtomicInteger();
   private final Set<CallAccount> stepAccounts = ConcurrentHashMap.newKeySet();
-  private final ClientBudget clientBudget = new ClientBudget(64 << 20, 100);
-  private final CallAccount account = clientBudget.open("10.0.0.7", () -> {}).openCall();
   private final Context.CancellableContext client = Context.current().withCancellation();
   private volatile Optional<ListResponse> response = Optional.empty();
   private volatile List<KeyRange> readable = List.of();
   private volatile long retainedBytes;
   private volatile Runnable stepAction = () -> {};
+  private final CompletableFuture<CallAccount> account = new CompletableFuture<>();
   private ApiServerFixture fixture;
 
   private final class EndlessScan implements StoreScan<ListResponse> {
@@ -80,9 +81,8 @@ class ScanStreamIT {
     return new AdminGrpc.AdminImplBase() {
       @Override
       public void list(ListRequest request, StreamObserver<ListResponse> observer) {
-        Context.current()
-            .withValue(CallAccount.KEY, account) // as the client port does
-            .run(() -> inspector.start(new EndlessScan(), observer));
+        account.complete(CallAccount.current());
+        inspector.start(new EndlessScan(), observer, ListResponse.getDefaultInstance());
       }
     };
   }
@@ -145,7 +145,7 @@ class ScanStreamIT {
               .list(ListRequest.getDefaultInstance());
 
       assertThatThrownBy(responses::hasNext).hasMessageStartingWith("INTERNAL: kvorum: ");
-      Calls.await(() -> fixture.budget.used().bytes() == 0);
+      Calls.await(() -> fixture.reservedBytes() == 0);
     }
   }
 
@@ -157,11 +157,11 @@ class ScanStreamIT {
     client.close();
 
     awaitNoSteps();
-    Calls.await(() -> fixture.budget.used().bytes() == 0);
+    Calls.await(() -> fixture.reservedBytes() == 0);
   }
 
   @Test
-  void slowConsumer_stopsReading_pausesTheScanAndHoldsOneReservation() throws Exception {
+  void slowConsumer_stopsReading_pausesTheScanAndHoldsAtMostTwoResponses() throws Exception {
     response = Optional.of(LARGE);
     Iterator<ListResponse> responses = startScan();
     Calls.await(() -> steps.get() > 0);
@@ -169,27 +169,21 @@ class ScanStreamIT {
     awaitNoSteps();
 
     assertThat(steps.get()).isLessThan(100);
-    assertThat(fixture.budget.used().bytes())
-        .isEqualTo(new EndlessScan().maxResponseBytes() + 3L * InspectorService.MAX_REQUEST_BYTES);
+    assertThat(fixture.reservedBytes()).isBetween(256L << 10, 2 * (257L << 10));
     for (int i = 0; i < 100; i++) {
       assertThat(responses.next().getChildrenCount()).isEqualTo(1);
     }
     client.close();
-    Calls.await(() -> fixture.budget.used().bytes() == 0);
+    Calls.await(() -> fixture.reservedBytes() == 0);
   }
 
   @Test
   void heapForResponses_isExhausted_scanWaitsForIt() throws Exception {
-    MemoryBudget.Reservation allHeap =
-        fixture.budget.reserve(
-            account,
-            new MemoryBudget.Size(1, fixture.budget.limit().heapBytes()),
-            () -> {},
-            () -> {});
+    Reservation allHeap = fixture.reserveAll();
 
     var _ = startScan();
 
-    Calls.await(() -> fixture.budget.waitingCount() == 1 || steps.get() > 0);
+    Calls.await(() -> fixture.ledger().waitingCount(Purpose.RESPONSE) == 1 || steps.get() > 0);
     assertThat(steps.get()).isZero();
     allHeap.release();
     Calls.await(() -> steps.get() > 0);
@@ -201,12 +195,12 @@ class ScanStreamIT {
 
     Calls.await(() -> steps.get() > 10);
 
-    assertThat(stepAccounts).containsExactly(account);
+    assertThat(stepAccounts).containsExactly(account.join());
   }
 
   @Test
   void scanWithState_started_isChargedToItsClientOrRejected() throws Exception {
-    retainedBytes = clientBudget.limitBytes();
+    retainedBytes = fixture.ledger().limitBytes();
     assertThat(Calls.failureOf(startScan()::next).getCode())
         .isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
 
@@ -214,7 +208,7 @@ class ScanStreamIT {
     var _ = startScan();
     Calls.await(() -> steps.get() > 0);
 
-    assertThat(account.connection().chargedBytes()).isGreaterThanOrEqualTo(retainedBytes);
+    assertThat(account.join().connection().chargedBytes()).isGreaterThanOrEqualTo(retainedBytes);
   }
 
   @Test
@@ -222,7 +216,7 @@ class ScanStreamIT {
     Iterator<ListResponse> responses = startScan();
     Calls.await(() -> steps.get() > 0);
 
-    retainedBytes = clientBudget.limitBytes();
+    retainedBytes = fixture.ledger().limitBytes();
 
     assertThat(Calls.failureOf(responses::next).getCode())
         .isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
@@ -238,6 +232,6 @@ class ScanStreamIT {
     grant("b", "c");
 
     assertThat(Calls.failureOf(responses::next).getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
-    Calls.await(() -> fixture.budget.used().bytes() == 0);
+    Calls.await(() -> fixture.reservedBytes() == 0);
   }
 }

@@ -1,10 +1,10 @@
 package io.kvorum.server.health.metrics;
 
-import static io.kvorum.server.member.config.Settings.METRICS;
-import static io.kvorum.server.member.config.Settings.WARNING_UNARY_REQUEST_DURATION;
+import static io.kvorum.server.config.Settings.METRICS;
+import static io.kvorum.server.config.Settings.WARNING_UNARY_REQUEST_DURATION;
 
+import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.health.HealthRecorder;
-import io.kvorum.server.member.config.MemberConfig;
 import io.kvorum.server.pipeline.CallRecorder;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Timer;

@@ -1,7 +1,9 @@
 package io.kvorum.server.health.metrics;
 
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
+import io.kvorum.server.response.ResponseStream;
 import java.util.concurrent.atomic.LongAdder;
 
 /// Counts the wire bytes of gRPC messages across all clients. The tracer has no per-call state, so
@@ -11,6 +13,12 @@ final class ClientTrafficMetrics extends ServerStreamTracer.Factory {
   private final LongAdder sent = new LongAdder();
   private final ServerStreamTracer tracer =
       new ServerStreamTracer() {
+        @Override
+        public Context filterContext(Context context) {
+          ResponseStream.trace(context, this);
+          return context;
+        }
+
         @Override
         public void inboundWireSize(long bytes) {
           received.add(bytes);

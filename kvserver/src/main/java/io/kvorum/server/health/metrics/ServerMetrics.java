@@ -1,18 +1,18 @@
 package io.kvorum.server.health.metrics;
 
-import static io.kvorum.server.member.config.Settings.WARNING_APPLY_DURATION;
+import static io.kvorum.server.config.Settings.WARNING_APPLY_DURATION;
 
 import io.grpc.ServerStreamTracer;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.snapshot.SnapshotTransferListener;
 import io.kvorum.replica.apply.ApplyRecorder;
 import io.kvorum.replica.maintenance.AutomaticActions;
+import io.kvorum.server.admission.MemoryLedger;
+import io.kvorum.server.admission.Refusals;
+import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.health.HealthRecorder;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.lifecycle.ServerState;
+import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.pipeline.CallRecorder;
-import io.kvorum.server.pipeline.admission.ClientBudget;
-import io.kvorum.server.pipeline.admission.Refusals;
 import io.kvorum.server.transport.tls.Tls;
 import io.micrometer.core.instrument.Counter;
 import java.util.function.IntConsumer;
@@ -172,7 +172,7 @@ public final class ServerMetrics {
   }
 
   /// Registers the metrics for the shared client memory and connection budget.
-  public void register(ClientBudget budget) {
+  public void register(MemoryLedger budget) {
     health.register(budget.refusals());
     meters.gauge(
         "kvorum_client_memory_bytes",

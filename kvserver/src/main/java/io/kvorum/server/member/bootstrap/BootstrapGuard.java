@@ -1,6 +1,6 @@
 package io.kvorum.server.member.bootstrap;
 
-import static io.kvorum.server.member.config.Settings.BOOTSTRAP_MARKER;
+import static io.kvorum.server.config.Settings.BOOTSTRAP_MARKER;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.Objects.requireNonNull;
@@ -11,7 +11,7 @@ import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.StoreIdentity;
-import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.config.MemberConfig;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;

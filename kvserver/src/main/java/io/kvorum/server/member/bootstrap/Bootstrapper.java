@@ -1,8 +1,8 @@
 package io.kvorum.server.member.bootstrap;
 
-import static io.kvorum.server.member.config.Settings.ETCD_VERSION;
-import static io.kvorum.server.member.config.Settings.FORCE_NEW_CLUSTER;
-import static io.kvorum.server.member.config.Settings.FORCE_NEW_CLUSTER_BUMP;
+import static io.kvorum.server.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER;
+import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER_BUMP;
 
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.raft.log.LogOptions;
@@ -16,12 +16,12 @@ import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.membership.MemberIds;
 import io.kvorum.replica.proto.storage.Member;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.config.MemberConfig.Discovery;
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
-import io.kvorum.server.member.lifecycle.Lifecycle;
-import io.kvorum.server.member.lifecycle.LifecycleEvent;
-import io.kvorum.server.member.lifecycle.Remedies;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.MemberConfig.Discovery;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.lifecycle.Lifecycle;
+import io.kvorum.server.lifecycle.LifecycleEvent;
+import io.kvorum.server.lifecycle.Remedies;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -41,13 +41,11 @@ public final class Bootstrapper {
 
   private Bootstrapper() {}
 
-  /// Opens a member's storage. `bootstrapper` decides what a new directory becomes.
+  /// Locks and opens a member's data directory. `bootstrapper` decides what a new one becomes.
   ///
-  /// @throws DataDirectoryException if the files are unusable, or if a new member cannot join its
-  ///   cluster
-  public static MemberStorage open(
+  /// @throws DataDirectoryException if it is unusable, or if a new member cannot join its cluster
+  public static DataDirectory openDirectory(
       MemberConfig config,
-      StoreOptions storeOptions,
       LogOptions logOptions,
       Lifecycle lifecycle,
       DataDirectory.Bootstrapper bootstrapper)
@@ -56,21 +54,33 @@ public final class Bootstrapper {
     Path defaultWal = identity.dataDirectory().resolve("member").resolve("wal");
     Optional<Path> wal =
         Optional.of(identity.logDirectory()).filter(path -> !path.equals(defaultWal));
+    return DataDirectory.open(
+        identity.dataDirectory(),
+        wal,
+        logOptions.syncMode(),
+        () -> {
+          if (config.get(FORCE_NEW_CLUSTER)) {
+            throw new DataDirectoryException(
+                "--force-new-cluster: data directory "
+                    + identity.dataDirectory()
+                    + " is empty; set the flag only on the one member whose data is to be kept");
+          }
+          lifecycle.on(new LifecycleEvent.DirectoryEmpty());
+          return bootstrapper.resolve();
+        });
+  }
+
+  /// Opens the store and the log. The result owns `directory`, which is closed if this fails.
+  ///
+  /// @throws DataDirectoryException if the files are unusable
+  public static MemberStorage openStorage(
+      MemberConfig config,
+      DataDirectory directory,
+      StoreOptions storeOptions,
+      LogOptions logOptions)
+      throws DataDirectoryException {
     return MemberStorage.open(
-        DataDirectory.open(
-            identity.dataDirectory(),
-            wal,
-            logOptions.syncMode(),
-            () -> {
-              if (config.get(FORCE_NEW_CLUSTER)) {
-                throw new DataDirectoryException(
-                    "--force-new-cluster: data directory "
-                        + identity.dataDirectory()
-                        + " is empty; set the flag only on the one member whose data is to be kept");
-              }
-              lifecycle.on(new LifecycleEvent.DirectoryEmpty());
-              return bootstrapper.resolve();
-            }),
+        directory,
         new MemberStorage.Options(
             version(config),
             storeOptions,
@@ -78,7 +88,7 @@ public final class Bootstrapper {
             config.get(FORCE_NEW_CLUSTER)
                 ? Optional.of(
                     new MemberStorage.ForcedRecovery(
-                        MemberIds.sortedUrls(identity.advertisedUrls().peerUrls()),
+                        MemberIds.sortedUrls(config.identity().advertisedUrls().peerUrls()),
                         config.get(FORCE_NEW_CLUSTER_BUMP)))
                 : Optional.empty()));
   }

@@ -2,8 +2,8 @@ package io.kvorum.server.member.bootstrap;
 
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.common.Threads;
-import io.kvorum.server.member.config.MemberConfig.Discovery;
-import io.kvorum.server.member.config.MemberConfig.Discovery.UserCredentials;
+import io.kvorum.server.config.MemberConfig.Discovery;
+import io.kvorum.server.config.MemberConfig.Discovery.UserCredentials;
 import java.util.function.Consumer;
 
 /// Creates clients for connecting to a running cluster.

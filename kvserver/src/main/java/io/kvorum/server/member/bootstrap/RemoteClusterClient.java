@@ -8,7 +8,7 @@ import io.kvorum.replica.membership.MemberIds;
 import io.kvorum.replica.membership.MemberListJson;
 import io.kvorum.replica.proto.peer.AdoptionStatus;
 import io.kvorum.replica.proto.storage.Member;
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.transport.net.PeerHttpResponse;
 import io.kvorum.server.transport.tls.Tls;
 import java.io.IOException;

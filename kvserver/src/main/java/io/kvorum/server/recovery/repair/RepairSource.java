@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -38,6 +39,7 @@ public final class RepairSource {
   private final PeerService peers;
   private final SnapshotSender sender;
   private final Verifier verifier;
+  private final Supplier<Optional<String>> diskHang;
 
   /// The snapshot transfer to each damaged peer. A finished transfer stays here until its result
   /// has been reported to the peer.
@@ -51,17 +53,20 @@ public final class RepairSource {
     void verify(Path checkpoint, long index) throws IOException;
   }
 
+  /// @param diskHang describes the problem if this member's disk hangs
   public RepairSource(
       Supplier<RaftStatus> raft,
       Supplier<ClusterState> cluster,
       PeerService peers,
       SnapshotSender sender,
-      Verifier verifier) {
+      Verifier verifier,
+      Supplier<Optional<String>> diskHang) {
     this.raft = raft;
     this.cluster = cluster;
     this.peers = peers;
     this.sender = sender;
     this.verifier = verifier;
+    this.diskHang = diskHang;
   }
 
   /// Starts to serve the peers' requests.
@@ -94,7 +99,7 @@ public final class RepairSource {
       return startTransfer(peer, request.getMinIndex(), configuration.voters());
     }
     if (!transfer.isDone()) {
-      return "";
+      return diskHang.get().orElse("");
     }
     transfers.remove(peer);
     return transfer.isCompletedExceptionally()

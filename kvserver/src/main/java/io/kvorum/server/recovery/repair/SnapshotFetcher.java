@@ -20,6 +20,7 @@ import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.replica.proto.peer.RepairRequest;
 import io.kvorum.replica.proto.peer.RepairResponse;
 import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.server.health.SnapshotStatus;
 import io.kvorum.server.recovery.replacement.AutoReplace;
 import io.kvorum.server.recovery.replacement.StalenessMonitor;
 import io.kvorum.server.transport.peer.PeerEndpoint;
@@ -221,6 +222,14 @@ final class SnapshotFetcher implements AutoCloseable {
     return statusByPeer.entrySet().stream()
         .map(entry -> "member " + entry.getKey() + ": " + entry.getValue())
         .collect(Collectors.joining("; "));
+  }
+
+  /// Returns the [#status], and how far the transfer has come if one has begun.
+  String progress() {
+    return receiver
+        .progress()
+        .map(snapshot -> status() + "; this member is " + SnapshotStatus.describe(snapshot))
+        .orElseGet(this::status);
   }
 
   /// Returns whether a peer has reported this member's removal. A removed member normally keeps

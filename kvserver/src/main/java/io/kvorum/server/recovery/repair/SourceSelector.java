@@ -4,6 +4,7 @@ import io.kvorum.raft.membership.MemberId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /// Decides which peer to ask for a snapshot, and when. Pure and not thread-safe.
 ///
@@ -26,10 +27,6 @@ final class SourceSelector {
   /// delay the repair if the source has crashed.
   static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
-  /// Bounds the wait for a source that responds, but whose disk hangs. It must exceed the time to
-  /// verify and send the largest store, or that store could never be repaired.
-  static final Duration ATTEMPT_TIMEOUT = Duration.ofHours(1);
-
   /// The pause after the first accepted request that fails. It doubles with each further one, up to
   /// [#MAX_BACKOFF].
   static final Duration MIN_BACKOFF = Duration.ofSeconds(1);
@@ -40,10 +37,9 @@ final class SourceSelector {
   private int position;
   private long notBeforeNanos;
   private long backoffNanos = MIN_BACKOFF.toNanos();
-  private Optional<Attempt> attempt = Optional.empty();
 
-  /// A request that the current source has accepted.
-  private record Attempt(long startNanos, long lastResponseNanos) {}
+  /// When the current source last responded, if it has accepted the request.
+  private OptionalLong lastProgressNanos = OptionalLong.empty();
 
   SourceSelector(List<MemberId> peers, long nowNanos) {
     this.peers = List.copyOf(peers);
@@ -55,30 +51,27 @@ final class SourceSelector {
     return nowNanos - notBeforeNanos < 0 ? Optional.empty() : Optional.of(peers.get(position));
   }
 
-  /// The source is verifying or sending a snapshot.
+  /// The source is verifying or sending a snapshot, which takes as long as the store requires. A
+  /// source whose disk hangs rejects the request instead.
   void onProgress(long nowNanos) {
-    long startNanos = attempt.map(Attempt::startNanos).orElse(nowNanos);
-    attempt = Optional.of(new Attempt(startNanos, nowNanos));
-    if (nowNanos - startNanos >= ATTEMPT_TIMEOUT.toNanos()) {
-      onRejection(nowNanos);
-    }
+    lastProgressNanos = OptionalLong.of(nowNanos);
   }
 
   /// The source has not responded.
   void onNoResponse(long nowNanos) {
-    if (attempt.isEmpty()
-        || nowNanos - attempt.get().lastResponseNanos() >= RESPONSE_TIMEOUT.toNanos()) {
+    if (lastProgressNanos.isEmpty()
+        || nowNanos - lastProgressNanos.getAsLong() >= RESPONSE_TIMEOUT.toNanos()) {
       onRejection(nowNanos);
     }
   }
 
   /// The source will not send a snapshot.
   void onRejection(long nowNanos) {
-    if (attempt.isPresent()) {
+    if (lastProgressNanos.isPresent()) {
       notBeforeNanos = nowNanos + backoffNanos;
       backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF.toNanos());
     }
-    attempt = Optional.empty();
+    lastProgressNanos = OptionalLong.empty();
     position = (position + 1) % peers.size();
   }
 }

@@ -11,10 +11,10 @@ import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.MemberListFile;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.proto.storage.Member;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.lifecycle.Lifecycle;
-import io.kvorum.server.member.lifecycle.LifecycleEvent;
-import io.kvorum.server.member.lifecycle.ServerState;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.lifecycle.Lifecycle;
+import io.kvorum.server.lifecycle.LifecycleEvent;
+import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.recovery.replacement.AutoReplace;
 import io.kvorum.server.transport.peer.PeerEndpoint;
 import java.io.IOException;
@@ -117,8 +117,8 @@ public final class StoreRepair {
         if (!fetcher.status().equals(status)) {
           status = fetcher.status();
           log.atWarn().addKeyValue("status", status).log("waiting for a snapshot");
-          lifecycle.on(new LifecycleEvent.StepStarted(status));
         }
+        lifecycle.on(new LifecycleEvent.StepStarted(fetcher.progress()));
       }
       return Outcome.REMOVED;
     }

@@ -1,11 +1,10 @@
 package io.kvorum.server.recovery.replacement;
 
-import static io.kvorum.server.member.config.Settings.FORCE_NEW_CLUSTER;
+import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER;
 
 import io.kvorum.common.DirectoryPin;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.Invariant;
-import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.peer.Boot;
 import io.kvorum.raft.recovery.TermHistory.Position;
@@ -15,7 +14,6 @@ import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.IncarnationFile;
 import io.kvorum.replica.data.LockedDirectory;
 import io.kvorum.replica.data.MemberListFile;
-import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.data.RollbackMarker;
 import io.kvorum.replica.data.StoreIdentity;
 import io.kvorum.replica.maintenance.AutomaticActions;
@@ -26,14 +24,14 @@ import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.replica.proto.peer.PeerReport.State;
 import io.kvorum.replica.proto.storage.Member;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.MemberConfig.Discovery;
+import io.kvorum.server.config.MemberConfig.Identity;
+import io.kvorum.server.lifecycle.FailureKind;
+import io.kvorum.server.lifecycle.Lifecycle;
+import io.kvorum.server.lifecycle.LifecycleEvent;
 import io.kvorum.server.member.bootstrap.BootstrapGuard;
 import io.kvorum.server.member.bootstrap.Bootstrapper;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.config.MemberConfig.Discovery;
-import io.kvorum.server.member.config.MemberConfig.Identity;
-import io.kvorum.server.member.lifecycle.FailureKind;
-import io.kvorum.server.member.lifecycle.Lifecycle;
-import io.kvorum.server.member.lifecycle.LifecycleEvent;
 import io.kvorum.server.recovery.replacement.StartingMember.Origin;
 import io.kvorum.server.transport.peer.PeerEndpoint;
 import java.io.IOException;
@@ -103,13 +101,12 @@ public final class AutoReplace {
         .map(unused -> new AutoReplace(config, guard, peers, lifecycle, actions, nanoClock));
   }
 
-  /// Like [Bootstrapper#open], but first makes sure that the member may use its directory, and
-  /// replaces the member if not.
-  public MemberStorage open(StoreOptions storeOptions, LogOptions logOptions)
-      throws DataDirectoryException {
+  /// Like [Bootstrapper#openDirectory], but first makes sure that the member may use its directory,
+  /// and replaces the member if not.
+  public DataDirectory open(LogOptions logOptions) throws DataDirectoryException {
     withLock(this::checkWithPeers);
-    return Bootstrapper.open(
-        config, storeOptions, logOptions, lifecycle, () -> wrapFailures(this::bootstrap));
+    return Bootstrapper.openDirectory(
+        config, logOptions, lifecycle, () -> wrapFailures(this::bootstrap));
   }
 
   /// Starts watching a member that is running or being repaired, until the returned handle is

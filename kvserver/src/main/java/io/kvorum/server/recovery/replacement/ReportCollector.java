@@ -3,7 +3,7 @@ package io.kvorum.server.recovery.replacement;
 import io.kvorum.common.Threads;
 import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.peer.PeerReport;
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.transport.net.PeerHttpResponse;
 import java.time.Duration;
 import java.util.Collection;

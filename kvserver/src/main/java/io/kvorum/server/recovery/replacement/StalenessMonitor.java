@@ -1,12 +1,12 @@
 package io.kvorum.server.recovery.replacement;
 
-import static io.kvorum.server.member.config.Settings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
 
 import io.kvorum.common.Threads;
 import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.storage.Member;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.lifecycle.DirectoryRejectedException;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.lifecycle.DirectoryRejectedException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;

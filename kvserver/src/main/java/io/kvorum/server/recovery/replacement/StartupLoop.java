@@ -1,17 +1,17 @@
 package io.kvorum.server.recovery.replacement;
 
-import static io.kvorum.server.member.config.Settings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
 
 import io.kvorum.common.DirectoryPin;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.StaleFiles;
 import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.peer.PeerReport;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.lifecycle.Lifecycle;
+import io.kvorum.server.lifecycle.LifecycleEvent;
+import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.member.bootstrap.BootstrapGuard;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.lifecycle.Lifecycle;
-import io.kvorum.server.member.lifecycle.LifecycleEvent;
-import io.kvorum.server.member.lifecycle.ServerState;
 import io.kvorum.server.recovery.replacement.ClusterRequests.TransientException;
 import io.kvorum.server.recovery.replacement.StartupDecision.Defer;
 import io.kvorum.server.recovery.replacement.StartupDecision.Fail;

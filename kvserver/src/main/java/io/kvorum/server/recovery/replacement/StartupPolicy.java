@@ -8,7 +8,7 @@ import io.kvorum.replica.proto.peer.PeerReport.State;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.state.ClusterState;
-import io.kvorum.server.member.lifecycle.Remedies;
+import io.kvorum.server.lifecycle.Remedies;
 import io.kvorum.server.recovery.replacement.StartingMember.Empty;
 import io.kvorum.server.recovery.replacement.StartingMember.Origin;
 import io.kvorum.server.recovery.replacement.StartingMember.Usable;
@@ -86,7 +86,8 @@ final class StartupPolicy {
 
   private static final Wait FORKED =
       new Wait(
-          "an operator, because its peers have a forked history, which lacks entries that this member has committed; "
+          "an operator, because its peers have a forked history, which lacks entries that this"
+              + " member has committed; "
               + Remedies.CHOOSE_DATA);
 
   private final StartingMember local;
@@ -183,7 +184,8 @@ final class StartupPolicy {
     }
     if (!view.isOneCluster()) {
       return new Wait(
-          "the peers to agree, because they are in different clusters or incarnations; stop those that have the wrong data");
+          "the peers to agree, because they are in different clusters or incarnations; stop those"
+              + " that have the wrong data");
     }
     if (isForked()) {
       return FORKED;

@@ -48,7 +48,7 @@ import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.limits.HeapLimits;
 import io.kvorum.replica.proto.command.AuthChange;
 import io.kvorum.replica.proto.command.LogCommand;
-import io.kvorum.server.member.config.MemberConfig.TokenKind;
+import io.kvorum.server.config.TokenKind;
 import io.kvorum.server.pipeline.AccessControl;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.ReadIndexBarrier;

@@ -11,7 +11,7 @@ import io.kvorum.client.core.tls.Pem;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.auth.TokenProvider;
 import io.kvorum.replica.command.Principal;
-import io.kvorum.server.member.config.MemberConfig.TokenKind;
+import io.kvorum.server.config.TokenKind;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -1,232 +1,218 @@
 package io.kvorum.server.service.kv;
 
-import com.google.protobuf.ByteString;
-import io.kvorum.mvcc.Projection;
-import io.kvorum.mvcc.RangeCursor;
-import io.kvorum.mvcc.RangeQuery;
-import io.kvorum.mvcc.RangeResult;
+import io.grpc.Context;
+import io.grpc.Status;
 import io.kvorum.mvcc.ReadTxn;
-import io.kvorum.mvcc.ReadView;
-import io.kvorum.mvcc.SortOrder;
-import io.kvorum.mvcc.SortTarget;
-import io.kvorum.mvcc.StoredKeyValue;
-import io.kvorum.replica.kv.RangeConverter;
-import io.kvorum.server.pipeline.admission.MemoryBudget.Size;
-import io.kvorum.server.pipeline.admission.SnapshotPins;
-import io.kvorum.server.service.kv.LargeResponse.Segment;
-import java.util.List;
-import java.util.PriorityQueue;
+import io.kvorum.mvcc.rocks.ReadLimit;
+import io.kvorum.server.admission.Purpose;
+import io.kvorum.server.admission.Reservation;
+import io.kvorum.server.admission.SnapshotPins;
+import io.kvorum.server.pipeline.GrpcErrors;
+import io.kvorum.server.pipeline.ReadTask;
+import io.kvorum.server.pipeline.ServiceContext;
+import io.kvorum.server.response.Piece;
+import io.kvorum.server.response.ResponseSource;
+import io.kvorum.server.response.ResponseStream;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/// A read against a snapshot of the store, which stays pinned until the response is fully built.
+/// Produces one response from a snapshot of the store (decision 13).
 ///
-/// A sizing pass over the requested ranges determines how much memory to reserve. A range in key
-/// order needs no second pass if all of its key-values could be buffered. Large values are loaded
-/// only by the second pass.
-final class PinnedRead implements AutoCloseable {
-  /// Responses up to this size are built by the thread that has sized them.
-  static final int SMALL_RESPONSE_BYTES = 256 << 10;
+/// A message begins with its length, so the first piece has to measure all of it. What fits into
+/// spare memory is encoded on the way, which is usually everything. The rest is read from the same
+/// snapshot for the later pieces. Between those, the call holds only a position.
+///
+/// The cost of a read cannot be told from its request. So it starts on a pool for small reads, and
+/// if it exceeds the limit of that, continues on the pool for bulk reads from where it was.
+///
+/// Its steps run on different threads, but never overlap. It can be closed at any time.
+final class PinnedRead implements ResponseSource {
+  /// Enough for a page of 500 small keys and its count.
+  private static final ReadLimit SMALL_READ_LIMIT =
+      new ReadLimit(ReadLimit.Tier.DISK, 3_000, 512 << 10, 256);
 
-  private static final int CHUNK_ROWS = 512;
+  /// A response that takes up to this much heap to build does not wait for it.
+  private static final int SMALL_HEAP_BYTES = 32 << 10;
 
-  /// The object overhead of a key-value on the heap.
-  static final int KV_OVERHEAD_BYTES = 160;
+  /// The heap that only this call's snapshot keeps.
+  private static final int SNAPSHOT_BYTES = 4 << 10;
 
-  /// How many of the largest key-values are tracked individually when sizing a sorted range.
-  private static final int MAX_TRACKED_KVS = 4_096;
+  /// How to build a response. If a method exceeds the snapshot's [ReadLimit], it is called again.
+  interface Plan {
+    /// Returns the heap that the response needs until it has been sent.
+    ///
+    /// @param limitBytes the most that it can get
+    long heapBytes(long limitBytes);
 
-  /// A range whose response size is known. Until the response is built, it retains only the
-  /// buffered key-values.
-  ///
-  /// @param size an upper bound on the memory needed to build and send the key-values
-  /// @param rows an upper bound on the number of key-values
-  /// @param response builds the response
-  record SizedRange(Size size, long rows, Supplier<RangeBody> response) {}
-
-  /// The key-values of a response and its trailing fields.
-  record RangeBody(Segment kvs, boolean more, long count) {}
-
-  private final ReadTxn txn;
-  private final KeyValueBuffer buffer;
-  private final BooleanSupplier isCanceled;
-  private final AtomicBoolean isClosed = new AtomicBoolean();
-  private final AtomicInteger users = new AtomicInteger(1); // the owner, and a thread in `use`
-  private final CompletableFuture<Void> released = new CompletableFuture<>();
-
-  /// @param buffer buffers the scanned key-values
-  /// @param isCanceled reports whether the call has closed; polled before each chunk
-  PinnedRead(ReadTxn txn, KeyValueBuffer buffer, BooleanSupplier isCanceled) {
-    this.txn = txn;
-    this.buffer = buffer;
-    this.isCanceled = isCanceled;
+    /// Measures the response, and can encode its start ahead into the first piece.
+    SegmentedMessage measure(Piece first);
   }
 
-  ReadTxn txn() {
-    return txn;
+  @FunctionalInterface
+  interface Planner {
+    /// Decides what to read from the snapshot.
+    ///
+    /// @param checkOpen throws if the call has ended. A long read must run it regularly
+    Plan plan(ReadTxn txn, Runnable checkOpen);
   }
 
-  /// Computes the response size for a range. Throws [CallClosedException] if the call has closed.
-  SizedRange size(ReadView view, RangeQuery query) {
-    if (query.projection() == Projection.COUNT_ONLY || query.range().isSingleKey()) {
-      return sizeSingleKeyOrCount(view, query);
-    }
-    return query.isInKeyOrder() ? sizeInKeyOrder(view, query) : sizeSorted(view, query);
+  private final Context call = Context.current();
+  private final ResponseStream stream = ResponseStream.current();
+  private final ServiceContext context;
+  private final Supplier<ReadTxn> snapshots;
+  private final Planner planner;
+  private final AtomicInteger users = new AtomicInteger(1); // the sender, and a running step
+  private volatile boolean isClosed;
+  private volatile @Nullable Reservation heap;
+
+  // Only the current step uses these, and then whoever is the last user.
+  private @Nullable ReadTxn txn;
+  private SnapshotPins.@Nullable Pin pin;
+  private @Nullable Plan plan;
+  private @Nullable SegmentedMessage message;
+  private long heapBytes = -1; // until it is known
+  private long chargedBytes;
+
+  private PinnedRead(ServiceContext context, Supplier<ReadTxn> snapshots, Planner planner) {
+    this.context = context;
+    this.snapshots = snapshots;
+    this.planner = planner;
   }
 
-  private SizedRange sizeSingleKeyOrCount(ReadView view, RangeQuery query) {
-    RangeResult result = view.range(query);
-    long from = buffer.sizeBytes();
-    result.kvs().forEach(buffer::add);
-    long to = buffer.sizeBytes();
-    long count = result.count();
-    Supplier<Segment> kvs =
-        () ->
-            buffer.isComplete()
-                ? new Segment.Buffered(buffer, from, to)
-                : new ScannedSegment(to - from, maxBytes -> view.range(query).kvs());
-    return new SizedRange(
-        new Size(to - from, 0), result.kvs().size(), () -> new RangeBody(kvs.get(), false, count));
+  /// Returns a read whose first step pins a snapshot, so that it holds none while that is queued.
+  static PinnedRead start(ServiceContext context, Supplier<ReadTxn> snapshots, Planner planner) {
+    return new PinnedRead(context, snapshots, planner);
   }
 
-  private SizedRange sizeInKeyOrder(ReadView view, RangeQuery query) {
-    RangeCursor cursor = view.cursor(query);
-    long from = buffer.sizeBytes();
-    long rows = 0;
-    while (!cursor.isExhausted()) {
-      List<RangeCursor.Preview> chunk = nextPreview(cursor);
-      rows += chunk.size();
-      chunk.forEach(buffer::add);
-    }
-    long to = buffer.sizeBytes();
-    boolean more = cursor.isTruncated();
-    long count;
-    if (!more && !query.isFiltered()) {
-      count = rows;
-    } else if (to - from > SMALL_RESPONSE_BYTES) {
-      count = cursor.count();
-    } else {
-      count = view.count(query.range()); // the store caches it for the next page
-    }
-    return new SizedRange(
-        new Size(to - from, 0), rows, () -> new RangeBody(kvs(view, query, from, to), more, count));
+  /// Returns a read that takes over a snapshot.
+  static PinnedRead resume(ServiceContext context, ReadTxn txn, Planner planner) {
+    PinnedRead read = new PinnedRead(context, () -> txn, planner);
+    read.txn = txn;
+    return read;
   }
 
-  private Segment kvs(ReadView view, RangeQuery query, long from, long to) {
-    if (buffer.isComplete()) {
-      return new Segment.Buffered(buffer, from, to);
-    }
-    RangeCursor secondPass = view.cursor(query.withLimit(0)); // the size implies the limit
-    return new ScannedSegment(
-        to - from,
-        new ScannedSegment.Source() {
-          @Override
-          public List<StoredKeyValue> next(long maxBytes) {
-            throwIfCanceled();
-            return secondPass.next(CHUNK_ROWS, Math.min(maxBytes, SMALL_RESPONSE_BYTES));
-          }
-
-          @Override
-          public void rewindTo(ByteString key) {
-            secondPass.rewindTo(key);
-          }
-        });
+  @Override
+  public CompletableFuture<Boolean> read(Piece piece) {
+    SegmentedMessage begun = message;
+    return begun == null
+        ? step(context.pools().smallReads(), () -> begin(piece, Optional.of(SMALL_READ_LIMIT)))
+        : step(context.pools().streamedReads(), () -> fill(piece, begun));
   }
 
-  /// Sizes a range that is not in key order, and so must be fully materialized before it is sent.
-  /// With a limit, assumes the `limit` largest key-values.
-  private SizedRange sizeSorted(ReadView view, RangeQuery query) {
-    RangeCursor cursor =
-        view.cursor(
-            query
-                .withLimit(0)
-                .withProjection(
-                    query.target() == SortTarget.VALUE ? Projection.FULL : query.projection())
-                .withSort(SortTarget.KEY, SortOrder.NONE));
-    long limit = query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
-    PriorityQueue<Integer> largest = new PriorityQueue<>();
-    long rows = 0;
-    long bytes = 0;
-    while (!cursor.isExhausted()) {
-      for (RangeCursor.Preview preview : nextPreview(cursor)) {
-        int size = RangeConverter.encodedSize(preview);
-        rows++;
-        bytes += size;
-        largest.add(size);
-        if (largest.size() > Math.min(limit, MAX_TRACKED_KVS)) {
-          largest.remove();
+  private CompletableFuture<Boolean> begin(Piece first, Optional<ReadLimit> limit) {
+    ReadTxn snapshot = txn == null ? snapshots.get() : txn;
+    txn = snapshot;
+    limit.ifPresentOrElse(snapshot::setLimit, snapshot::clearLimit);
+    Supplier<CompletableFuture<Boolean>> continuation =
+        () -> step(context.pools().bulkReads(), () -> begin(first, Optional.empty()));
+    try {
+      Plan planned = plan == null ? planner.plan(snapshot, this::checkOpen) : plan;
+      plan = planned;
+      if (heapBytes < 0) {
+        heapBytes = planned.heapBytes(stream.account().reservableBytes(Purpose.RESPONSE));
+        CompletableFuture<Void> reserved = reserveHeap();
+        if (!reserved.isDone()) {
+          hold(0);
+          return reserved.thenCompose(granted -> continuation.get());
         }
       }
-    }
-    if (rows > limit) {
-      rows = limit;
-      long untrackedBytes = (limit - largest.size()) * largest.element();
-      bytes = Math.min(bytes, largest.stream().mapToLong(size -> size).sum() + untrackedBytes);
-    }
-    Size size = new Size(bytes, bytes + rows * KV_OVERHEAD_BYTES);
-    return new SizedRange(size, rows, () -> toBody(view.range(query)));
-  }
-
-  /// Throws [CallClosedException] if the call has closed.
-  void throwIfCanceled() {
-    if (isCanceled.getAsBoolean()) {
-      throw new CallClosedException();
+      SegmentedMessage measured = planned.measure(first);
+      message = measured;
+      plan = null;
+      snapshot.clearLimit();
+      return fill(first, measured);
+    } catch (ReadLimit.ExceededException e) {
+      first.trim();
+      hold(0);
+      return continuation.get();
     }
   }
 
-  private List<RangeCursor.Preview> nextPreview(RangeCursor cursor) {
-    throwIfCanceled();
-    return cursor.nextPreview(CHUNK_ROWS, SMALL_RESPONSE_BYTES);
-  }
-
-  private static RangeBody toBody(RangeResult result) {
-    long bytes = result.kvs().stream().mapToLong(RangeConverter::encodedSize).sum();
-    return new RangeBody(
-        new ScannedSegment(bytes, maxBytes -> result.kvs()), result.more(), result.count());
-  }
-
-  /// Prepares the read for waiting on its client, which can take a long time. The buffers go back
-  /// to their pool, so the response is built by a second pass.
-  void hold(SnapshotPins.Pin pin) {
-    buffer.close();
-    afterRelease(pin::release);
-  }
-
-  /// Runs `action` once the snapshot has been released, or at once if it already has.
-  void afterRelease(Runnable action) {
-    var unused = released.thenRun(action);
-  }
-
-  /// Runs a task that reads the snapshot, and keeps that open until the task has finished. Throws
-  /// [CallClosedException] if it has been released.
-  void use(Runnable task) {
-    if (users.getAndUpdate(count -> count == 0 ? 0 : count + 1) == 0) {
-      throw new CallClosedException();
+  private CompletableFuture<Void> reserveHeap() {
+    if (heapBytes <= SMALL_HEAP_BYTES) {
+      return CompletableFuture.completedFuture(null);
     }
-    try {
-      task.run();
-    } finally {
-      release();
+    long limitBytes = stream.account().reservableBytes(Purpose.RESPONSE);
+    if (heapBytes > limitBytes) {
+      throw GrpcErrors.exceedsReadBudget(heapBytes, limitBytes).asRuntimeException();
+    }
+    CompletableFuture<Void> granted = new CompletableFuture<>();
+    heap =
+        stream
+            .account()
+            .reserve(Purpose.RESPONSE, heapBytes, () -> granted.complete(null), stream::preempt);
+    return granted;
+  }
+
+  private CompletableFuture<Boolean> fill(Piece piece, SegmentedMessage response) {
+    boolean hasMore = response.writeNextTo(piece);
+    if (hasMore) {
+      hold(response.heapBytes() + (heap == null ? heapBytes + response.fixedBytes() : 0));
+    }
+    return CompletableFuture.completedFuture(hasMore);
+  }
+
+  /// Accounts for the snapshot and other state, before a wait that can be long.
+  private void hold(long stateBytes) {
+    if (pin == null) {
+      pin = context.snapshotPins().add(stream.account(), stream::preempt);
+    }
+    stream.account().charge(SNAPSHOT_BYTES + stateBytes - chargedBytes);
+    chargedBytes = SNAPSHOT_BYTES + stateBytes;
+  }
+
+  /// Runs a step on a pool, and keeps the snapshot open until it has returned.
+  @SuppressWarnings("FutureReturnValueIgnored") // the nested future is unwrapped
+  private CompletableFuture<Boolean> step(
+      Executor pool, Supplier<CompletableFuture<Boolean>> body) {
+    return ReadTask.submit(
+            call,
+            pool,
+            () -> {
+              if (users.getAndUpdate(count -> count == 0 ? 0 : count + 1) == 0) {
+                throw Status.CANCELLED.asRuntimeException();
+              }
+              try {
+                checkOpen();
+                return body.get();
+              } finally {
+                release();
+              }
+            })
+        .thenCompose(Function.identity());
+  }
+
+  private void checkOpen() {
+    if (isClosed) {
+      throw Status.CANCELLED.asRuntimeException();
     }
   }
 
-  /// Discards the buffered key-values and releases the snapshot, as soon as it is not in [#use].
-  /// Thread-safe and idempotent.
   @Override
   public void close() {
-    if (!isClosed.getAndSet(true)) {
-      release();
-    }
+    isClosed = true;
+    release();
   }
 
   private void release() {
-    if (users.decrementAndGet() == 0) {
-      buffer.close();
+    if (users.decrementAndGet() > 0) {
+      return;
+    }
+    plan = null;
+    message = null;
+    if (txn != null) {
       txn.close();
-      released.complete(null);
+    }
+    if (pin != null) {
+      pin.release();
+    }
+    if (heap != null) {
+      heap.release();
     }
   }
 }

@@ -1,14 +1,10 @@
 package io.kvorum.server.service.kv;
 
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
-import io.grpc.stub.ServerCallStreamObserver;
-import io.kvorum.mvcc.Projection;
+import io.grpc.Context;
 import io.kvorum.mvcc.RangeCursor;
 import io.kvorum.mvcc.RangeQuery;
 import io.kvorum.mvcc.RangeResult;
 import io.kvorum.mvcc.ReadTxn;
-import io.kvorum.mvcc.RevisionOutOfRangeException;
 import io.kvorum.mvcc.SortOrder;
 import io.kvorum.mvcc.SortTarget;
 import io.kvorum.mvcc.StoredKeyValue;
@@ -19,187 +15,110 @@ import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.kv.RangeConverter;
 import io.kvorum.server.pipeline.GrpcErrors;
-import io.kvorum.server.pipeline.ResponseMemoryLimiter;
+import io.kvorum.server.pipeline.ReadTask;
+import io.kvorum.server.pipeline.ServiceContext;
 import io.kvorum.server.pipeline.StreamAuthorizer;
-import io.kvorum.server.pipeline.admission.MemoryBudget.Size;
+import io.kvorum.server.response.Piece;
+import io.kvorum.server.response.ResponseSource;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// Streams a range response in chunks, all read at the same revision (etcd API: KV.RangeStream,
 /// spec/api.md §3.1).
 ///
-/// ```
-///   start ──▶ reading (on bulk pool)   ──chunk──▶ sending (event loop) ──last chunk──▶ done
-///                 ▲                                   │
-///                 └────────── client is ready ────────┘
-/// ```
+/// Each chunk is one message, and waits for its memory. No snapshot is pinned between chunks, so
+/// the revision can be compacted mid-stream, which fails the stream with `compacted`.
 ///
-/// The next chunk is read only when the client is ready and the budget has room. No snapshot is
-/// pinned between chunks, so the revision can be compacted mid-stream, which fails the stream with
-/// `compacted`.
-///
-/// Confined to the call's event loop, except that a pool thread accesses `position`, `sizer` and
-/// `authorizer` while `reading` is true.
-final class RangeStream {
+/// Its steps run on different threads, but never overlap.
+final class RangeStream implements ResponseSource {
+  private final Context call = Context.current();
+  private final ServiceContext context;
   private final RangeRequest request;
   private final RangeQuery query;
-  private final ServerCallStreamObserver<RangeStreamResponse> call;
-  private final Executor loop;
-  private final RangeStreamFactory factory;
   private final ChunkSizer sizer;
   private final StreamAuthorizer authorizer;
-  private final ResponseMemoryLimiter memory;
-
-  private Optional<Position> position = Optional.empty();
-  private boolean started;
-  private boolean reading;
-  private boolean done;
+  private @Nullable Position position; // null before the first chunk
+  private volatile boolean isClosed;
 
   /// The scan position, plus the header and count for the final chunk.
   private record Position(RangeCursor cursor, ResponseHeader header, long count) {}
 
-  /// The result of one read: the next message, and the position after it.
-  private record Chunk(
-      RangeStreamResponse message, boolean last, Optional<Position> nextPosition) {}
-
-  RangeStream(
-      RangeRequest request,
-      ServerCallStreamObserver<RangeStreamResponse> call,
-      Executor loop,
-      RangeStreamFactory factory) {
+  /// @param maxRequestBytes twice the target size of a chunk, as in etcd
+  RangeStream(ServiceContext context, RangeRequest request, int maxRequestBytes) {
+    this.context = context;
     this.request = request;
     this.query = RangeConverter.toQuery(request);
-    this.call = call;
-    this.loop = loop;
-    this.factory = factory;
-    this.sizer = new ChunkSizer(factory.maxRequestBytes() / 2);
-    this.authorizer = StreamAuthorizer.forCurrentCall(factory.access());
-    this.memory = new ResponseMemoryLimiter(factory.budget(), loop, this::readNext);
-    call.setOnCancelHandler(this::onClose);
-    call.setOnCloseHandler(this::onClose);
-    call.setOnReadyHandler(this::readNext);
+    this.sizer = new ChunkSizer(maxRequestBytes / 2);
+    this.authorizer = StreamAuthorizer.forCurrentCall(context.access());
   }
 
-  /// Starts the stream from the latest snapshot. Called on the event loop.
-  void start() {
-    try {
-      factory.access().pin(request).close(); // authorize before reserving memory
-    } catch (StatusRuntimeException e) {
-      fail(e.getStatus());
-      return;
+  @Override
+  public CompletableFuture<Boolean> read(Piece piece) {
+    if (position == null) {
+      context.access().pin(request).close(); // authorize before reserving memory
     }
-    started = true;
-    readNext();
+    return piece
+        .reserve(2 * sizer.maxChunkBytes()) // the last value can double the size of a chunk
+        .thenCompose(
+            granted -> ReadTask.submit(call, context.pools().bulkReads(), () -> readChunk(piece)));
   }
 
-  void fail(Status status) {
-    if (!done) {
-      done = true;
-      call.onError(status.asRuntimeException());
+  private boolean readChunk(Piece piece) {
+    if (isClosed) {
+      return false;
     }
-  }
-
-  private void readNext() {
-    if (!started || done || reading || !call.isReady()) {
-      return;
+    if (position == null) {
+      return readFirstChunk(piece);
     }
-    memory.onDrained();
-    // The last value can double the size of a chunk.
-    if (!memory.tryAcquire(Size.ofBuffers(2 * sizer.maxChunkBytes()))) {
-      return;
-    }
-    reading = true;
-    try {
-      factory.executor().execute(this::read);
-    } catch (RejectedExecutionException e) {
-      fail(GrpcErrors.STOPPED);
-    }
-  }
-
-  /// Runs on the bulk pool.
-  private void read() {
-    if (call.isCancelled()) {
-      return;
-    }
-    try {
-      Chunk chunk = position.isPresent() ? nextChunk(position.get()) : firstChunk();
-      loop.execute(() -> send(chunk));
-    } catch (RevisionOutOfRangeException e) {
-      loop.execute(() -> fail(GrpcErrors.toStatus(e)));
-    } catch (StatusRuntimeException e) {
-      loop.execute(() -> fail(e.getStatus()));
-    }
-  }
-
-  private Chunk firstChunk() {
-    try (ReadTxn txn = factory.access().pin(request)) {
-      ResponseHeader header = factory.headers().at(txn.currentRevision());
-      long revision = request.getRevision() > 0 ? request.getRevision() : txn.currentRevision();
-      if (query.projection() == Projection.COUNT_ONLY) {
-        return last(RangeHandler.toResponse(header, txn.range(query, revision)));
-      }
-      RangeQuery keyOrderQuery = query.withSort(SortTarget.KEY, SortOrder.NONE);
-      RangeCursor cursor = txn.cursor(keyOrderQuery, revision);
-      List<StoredKeyValue> kvs = cursor.next(sizer.nextKeyLimit(), sizer.maxChunkBytes());
-      if (cursor.isExhausted()) {
-        return last(RangeHandler.toResponse(header, txn.range(query, revision)));
-      }
-      Position start = new Position(cursor, header, cursor.count());
-      return toChunk(start, kvs);
-    }
-  }
-
-  private Chunk nextChunk(Position current) {
     Optional<AuthError> rejection = authorizer.reauthorize(query.range());
     if (rejection.isPresent()) {
       throw GrpcErrors.toStatus(rejection.get()).asRuntimeException();
     }
-    return toChunk(current, current.cursor.next(sizer.nextKeyLimit(), sizer.maxChunkBytes()));
+    return addChunk(piece, position, nextKeyValues(position.cursor()));
   }
 
-  private Chunk toChunk(Position current, List<StoredKeyValue> kvs) {
-    if (current.cursor.isExhausted()) {
-      return last(
-          RangeHandler.toResponse(
-              current.header, new RangeResult(kvs, current.cursor.isTruncated(), current.count)));
+  private boolean readFirstChunk(Piece piece) {
+    try (ReadTxn txn = context.access().pin(request)) {
+      ResponseHeader header = context.headers().at(txn.currentRevision());
+      long revision = request.getRevision() > 0 ? request.getRevision() : txn.currentRevision();
+      RangeCursor cursor = txn.cursor(query.withSort(SortTarget.KEY, SortOrder.NONE), revision);
+      List<StoredKeyValue> kvs = nextKeyValues(cursor);
+      if (cursor.isExhausted()) {
+        add(piece, RangeConverter.toResponse(txn.range(query, revision)).setHeader(header));
+        return false;
+      }
+      position = new Position(cursor, header, cursor.count());
+      return addChunk(piece, position, kvs);
     }
-    RangeResponse.Builder partialResponse = RangeResponse.newBuilder();
-    kvs.forEach(kv -> partialResponse.addKvs(RangeConverter.toProto(kv)));
-    RangeStreamResponse message =
-        RangeStreamResponse.newBuilder().setRangeResponse(partialResponse).build();
-    sizer.recordChunkSize(message.getSerializedSize());
-    return new Chunk(message, false, Optional.of(current));
   }
 
-  private static Chunk last(RangeResponse response) {
-    return new Chunk(
-        RangeStreamResponse.newBuilder().setRangeResponse(response).build(),
-        true,
-        Optional.empty());
+  private List<StoredKeyValue> nextKeyValues(RangeCursor cursor) {
+    return cursor.next(sizer.nextKeyLimit(), sizer.maxChunkBytes());
   }
 
-  private void send(Chunk chunk) {
-    reading = false;
-    if (done) {
-      return;
-    }
-    position = chunk.nextPosition;
-    call.onNext(chunk.message);
-    memory.shrinkTo(Size.ofBuffers(chunk.message.getSerializedSize()));
-    if (chunk.last) {
-      done = true;
-      call.onCompleted();
+  /// Returns whether more chunks follow. Only the last has more than key-values.
+  private boolean addChunk(Piece piece, Position current, List<StoredKeyValue> kvs) {
+    RangeCursor cursor = current.cursor();
+    if (cursor.isExhausted()) {
+      RangeResult last = new RangeResult(kvs, cursor.isTruncated(), current.count());
+      add(piece, RangeConverter.toResponse(last).setHeader(current.header()));
     } else {
-      readNext();
+      add(piece, RangeConverter.toResponse(new RangeResult(kvs, false, 0)));
     }
+    return !cursor.isExhausted();
   }
 
-  /// Called when the last chunk has been sent or the call is canceled.
-  private void onClose() {
-    done = true;
-    memory.release();
+  private void add(Piece piece, RangeResponse.Builder chunk) {
+    RangeStreamResponse message = RangeStreamResponse.newBuilder().setRangeResponse(chunk).build();
+    sizer.recordChunkSize(message.getSerializedSize());
+    piece.add(message);
+  }
+
+  @Override
+  public void close() {
+    isClosed = true;
   }
 
   /// Chooses the number of keys per chunk. The first chunk is small so that the client gets data

@@ -4,38 +4,40 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.StoredKeyValue;
+import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.replica.kv.RangeConverter;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/// Key-values of one `RangeResponse` that are read from the store as they are written.
+/// Key-values that are read from the store as they are written.
 ///
 /// A write can end anywhere, even within a value. Nothing that has been read is kept for the next
 /// one, which starts at the same key again and skips the bytes that were already written. Not
 /// thread-safe.
-final class ScannedSegment implements LargeResponse.Segment {
+final class ScannedSegment implements Segment {
   /// Larger values bypass the encoder's buffer.
   private static final int BUFFER_BYTES = 256;
 
   private final long sizeBytes;
-  private final Source source;
-  private long position; // of the first key-value that has not been written completely
+  private final int fieldNumber;
+  private final RangeRows rows;
+
+  // The first key-value that has not been written completely.
+  private long position;
+  private long index;
+  private @Nullable ByteString key; // null if `rows` is already there
   private int keyBytes;
 
-  /// Supplies the key-values in order.
-  interface Source {
-    /// Returns at least one more key-value, and about `maxBytes` of them.
-    List<StoredKeyValue> next(long maxBytes);
-
-    /// Makes the next batch start at `key`. By default, every batch has all key-values, which must
-    /// then be a single one, or be written at once.
-    default void rewindTo(ByteString key) {}
-  }
-
-  ScannedSegment(long sizeBytes, Source source) {
+  /// @param index that of the first key-value among the rows
+  ScannedSegment(long sizeBytes, int fieldNumber, RangeRows rows, long index, ByteString key) {
     this.sizeBytes = sizeBytes;
-    this.source = source;
+    this.fieldNumber = fieldNumber;
+    this.rows = rows;
+    this.index = index;
+    this.key = key;
+    this.keyBytes = key.size();
   }
 
   @Override
@@ -43,33 +45,39 @@ final class ScannedSegment implements LargeResponse.Segment {
     return sizeBytes;
   }
 
-  /// Returns the size of the key at which the source will continue.
+  /// Returns the size of the key at which the rows will continue.
   int keyBytes() {
     return keyBytes;
   }
 
-  @Override
-  public void writeTo(CodedOutputStream out, long from, long to) throws IOException {
+  /// Writes the bytes in `[from, to)`. Each call must start where the previous one has ended.
+  void writeTo(CodedOutputStream out, long from, long to) throws IOException {
+    if (key != null) {
+      rows.rewindTo(index, key);
+      key = null;
+    }
     while (position < to) {
-      List<StoredKeyValue> batch = source.next(to - position);
+      List<StoredKeyValue> batch = rows.next(to - position);
       Invariant.check(!batch.isEmpty(), "range ends at byte %d of %d", position, sizeBytes);
-      for (StoredKeyValue kv : batch) {
-        keyBytes = kv.key().size();
-        long end = position + RangeConverter.encodedSize(kv);
+      for (StoredKeyValue stored : batch) {
+        keyBytes = stored.key().size();
+        KeyValue kv = RangeConverter.toProto(stored);
+        long end = position + CodedOutputStream.computeMessageSize(fieldNumber, kv);
         if (from <= position && end <= to) {
-          RangeConverter.encode(kv, out);
+          out.writeMessage(fieldNumber, kv);
         } else if (position < to) {
           CodedOutputStream part =
               CodedOutputStream.newInstance(
                   new Slice(out, from - position, to - position), BUFFER_BYTES);
-          RangeConverter.encode(kv, part);
+          part.writeMessage(fieldNumber, kv);
           part.flush();
         }
         if (end > to) {
-          source.rewindTo(kv.key());
+          key = stored.key();
           return;
         }
         position = end;
+        index++;
       }
     }
   }

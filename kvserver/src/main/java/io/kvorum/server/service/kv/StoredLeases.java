@@ -1,5 +1,7 @@
 package io.kvorum.server.service.kv;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.mvcc.LeaseRecord;
 import io.kvorum.mvcc.ReadTxn;
@@ -8,19 +10,18 @@ import io.kvorum.proto.etcd.LeaseStatus;
 import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.replica.auth.RequiredAccess;
 import io.kvorum.replica.auth.RequiredAccess.AccessType;
-import io.kvorum.server.pipeline.AccessControl;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.Reply;
-import io.kvorum.server.pipeline.ResponseHeaders;
-import io.kvorum.server.pipeline.admission.MemoryBudget.Size;
-import io.kvorum.server.service.kv.ReadExecutor.SizedResponse;
+import io.kvorum.server.pipeline.ServiceContext;
+import io.kvorum.server.response.Piece;
 import java.util.Comparator;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.function.Supplier;
 
 /// Lists all leases for `LeaseLeases`, and the keys of one for `LeaseTimeToLive`. There can be
-/// millions, so each listing is treated like a range read: authorized, scheduled by cost, and
-/// charged to the read budget. Thread-safe.
+/// millions, so each listing is treated like a range read: authorized, scheduled by cost, and sent
+/// piece by piece. Thread-safe.
 public final class StoredLeases {
   /// The most bytes that a lease takes in a response.
   private static final int LEASE_BYTES = 13;
@@ -34,74 +35,92 @@ public final class StoredLeases {
   /// The tag and length of a key in the response.
   private static final int FRAMING_BYTES = 4;
 
-  /// The per-key object overhead on the heap.
-  private static final int KEY_OVERHEAD_BYTES = 64;
+  private final ServiceContext context;
 
-  private final AccessControl access;
-  private final ReadExecutor reads;
-  private final ResponseHeaders headers;
-
-  StoredLeases(AccessControl access, ReadExecutor reads, ResponseHeaders headers) {
-    this.access = access;
-    this.reads = reads;
-    this.headers = headers;
+  public StoredLeases(ServiceContext context) {
+    this.context = context;
   }
 
   /// Sends the IDs of all leases, oldest first, provided that the caller can read all their keys.
   public void sendAll(Reply<LeaseLeasesResponse> reply) {
-    reads.submitAuthorized(reply, this::sizeAll);
+    reply.send(read(this::listAll), LeaseLeasesResponse.getDefaultInstance());
   }
 
-  private SizedResponse<LeaseLeasesResponse> sizeAll(PinnedRead read) {
-    ReadTxn txn = read.txn();
+  private Listing listAll(ReadTxn txn, Runnable checkOpen) {
     long count =
         txn.forEachLease(
             lease -> {
-              read.throwIfCanceled();
+              checkOpen.run();
               authorize(txn, lease.id());
             });
-    return new SizedResponse<>(
-        new Size(count * LEASE_BYTES, count * LEASE_HEAP_BYTES),
+    return new Listing(
+        count * (LEASE_BYTES + LEASE_HEAP_BYTES),
         () -> {
           var response =
-              LeaseLeasesResponse.newBuilder().setHeader(headers.at(txn.currentRevision()));
+              LeaseLeasesResponse.newBuilder()
+                  .setHeader(context.headers().at(txn.currentRevision()));
           txn.leases().stream()
               .sorted(IN_GRANT_ORDER)
               .forEach(lease -> response.addLeases(LeaseStatus.newBuilder().setID(lease.id())));
-          return response.build();
+          return response.build().toByteString();
         });
   }
 
   /// Adds the lease's keys to `response` and sends it, provided that the caller can read all of
   /// them. If the lease has since been revoked, the response reports that instead.
   public void sendWithKeys(LeaseTimeToLiveResponse response, Reply<LeaseTimeToLiveResponse> reply) {
-    reads.submitAuthorized(reply, read -> sizeKeys(read.txn(), response));
+    reply.send(read((txn, checkOpen) -> listKeys(txn, response)), response);
   }
 
-  private SizedResponse<LeaseTimeToLiveResponse> sizeKeys(
-      ReadTxn txn, LeaseTimeToLiveResponse response) {
+  private Listing listKeys(ReadTxn txn, LeaseTimeToLiveResponse response) {
     long id = response.getID();
     authorize(txn, id);
     if (!txn.hasLease(id)) {
-      return new SizedResponse<>(
-          Size.ZERO, () -> response.toBuilder().setTTL(-1).clearGrantedTTL().build());
+      return new Listing(
+          0, () -> response.toBuilder().setTTL(-1).clearGrantedTTL().build().toByteString());
     }
     LongSummaryStatistics keys = new LongSummaryStatistics();
     txn.forEachAttachedKey(id, key -> keys.accept(key.size()));
-    return new SizedResponse<>(
-        new Size(
-            keys.getSum() + keys.getCount() * FRAMING_BYTES,
-            keys.getSum() + keys.getCount() * KEY_OVERHEAD_BYTES),
-        () -> {
-          LeaseTimeToLiveResponse.Builder withKeys = response.toBuilder();
-          txn.forEachAttachedKey(id, withKeys::addKeys);
-          return withKeys.build();
-        });
+    return new Listing(
+        3 * (keys.getSum() + keys.getCount() * FRAMING_BYTES) / 2, // the buffer grows by half
+        () -> encodeWithKeys(txn, response));
+  }
+
+  /// The keys are the last field, so they can be appended without ever being objects together.
+  private static ByteString encodeWithKeys(ReadTxn txn, LeaseTimeToLiveResponse response) {
+    ByteString.Output bytes = ByteString.newOutput();
+    append(response, bytes);
+    txn.forEachAttachedKey(
+        response.getID(),
+        key -> append(LeaseTimeToLiveResponse.newBuilder().addKeys(key).build(), bytes));
+    return bytes.toByteString();
+  }
+
+  private static void append(MessageLite fields, ByteString.Output bytes) {
+    byte[] encoded = fields.toByteArray();
+    bytes.write(encoded, 0, encoded.length);
+  }
+
+  private PinnedRead read(PinnedRead.Planner planner) {
+    return PinnedRead.start(context, context.access()::pinUnchecked, planner);
+  }
+
+  /// A response that is encoded whole, on the heap.
+  private record Listing(long heapBytes, Supplier<ByteString> encoder) implements PinnedRead.Plan {
+    @Override
+    public long heapBytes(long limitBytes) {
+      return heapBytes;
+    }
+
+    @Override
+    public SegmentedMessage measure(Piece first) {
+      return new SegmentedMessage(List.of(new Segment.Fixed(encoder.get())));
+    }
   }
 
   private void authorize(ReadTxn txn, long leaseId) {
     var required = new RequiredAccess.Leases(AccessType.READ, List.of(new LeaseId(leaseId)));
-    var rejection = access.authorize(txn, required);
+    var rejection = context.access().authorize(txn, required);
     if (rejection.isPresent()) {
       throw GrpcErrors.toStatus(rejection.get()).asRuntimeException();
     }

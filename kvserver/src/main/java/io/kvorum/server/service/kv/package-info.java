@@ -1,12 +1,12 @@
 /// The KV service. [KvService] validates each request and hands writes to `WriteExecutor` and reads
 /// to `KvReadHandler`.
 ///
-/// Small reads run on the event loop. `ReadExecutor` runs all others on a thread pool. If there is
-/// no spare memory for a response, `StreamedResponse` sends it piece by piece.
+/// A short range is read on the event loop. Every other read is a [PinnedRead], from which the
+/// call's `ResponseSender` pulls the response piece by piece. [KeyValueResponse] lays out the
+/// message, and [RangeRows] reads the store.
 ///
-/// - Range: [KvReadHandler] → `ReadIndexBarrier` → `LinearizableReads` → [RangeHandler] →
-///   `ReadTxn`.
-/// - Txn: like a Put, through `TxnCommand`. A read-only one runs in [ReadOnlyTxnHandler] instead.
+/// - Range: [KvReadHandler] → `ReadIndexBarrier` → `LinearizableReads` → `ReadTxn`.
+/// - Txn: like a Put, through `TxnCommand`. A read-only one is a [ReadOnlyTxn] instead.
 /// - Compact: [CompactionHandler] proposes it, `KvCommands` applies it, and `DbMaintenance` drops
 ///   the history in the background.
 @NullMarked

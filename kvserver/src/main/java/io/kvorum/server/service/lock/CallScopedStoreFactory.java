@@ -28,13 +28,12 @@ import io.kvorum.replica.kv.WatchRequests;
 import io.kvorum.replica.proposal.ProposalException;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.pipeline.AccessControl;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.Reply;
-import io.kvorum.server.pipeline.StreamResetTracer;
 import io.kvorum.server.pipeline.WriteExecutor;
 import io.kvorum.server.pipeline.WriteExecutor.Outcome;
-import io.kvorum.server.pipeline.admission.CallAccount;
 import io.kvorum.server.transport.net.EventLoops;
 import java.util.EnumSet;
 import java.util.List;
@@ -109,7 +108,7 @@ final class CallScopedStoreFactory {
   /// The store view for one call. Confined to the call's event loop.
   final class CallScopedStore implements CoordinationStore {
     private final Executor loop = loops.current();
-    private final Context context = StreamResetTracer.withoutStream(access.longLivedContext());
+    private final Context context = access.longLivedContext();
     private final CallAccount account = CallAccount.current();
 
     /// Charges the call for the memory it holds while waiting for a lock or a leader: a watch
@@ -126,7 +125,7 @@ final class CallScopedStoreFactory {
       account.retain(); // the inner call continues if the outer one is canceled
       try {
         CompletableFuture<RespT> response =
-            LoopbackCall.invoke(service, method, method.streamRequest(request));
+            LoopbackCall.invoke(service, method, method.streamRequest(request), loop);
         // Not chained: if the caller canceled a dependent future, its action would never run.
         var unused = response.whenComplete((result, failure) -> account.release());
         return response;

@@ -2,7 +2,6 @@ package io.kvorum.server.service.maintenance;
 
 import io.grpc.Context;
 import io.grpc.Status;
-import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.mvcc.HashResult;
@@ -30,18 +29,19 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.membership.LeadershipTransferManager;
 import io.kvorum.replica.proto.command.LogCommand;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.Refusals;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.Reply;
 import io.kvorum.server.pipeline.ResponseHeaders;
 import io.kvorum.server.pipeline.ServiceContext;
 import io.kvorum.server.pipeline.WriteExecutor;
-import io.kvorum.server.pipeline.admission.CallAccount;
-import io.kvorum.server.pipeline.admission.Refusals;
 import io.kvorum.server.transport.net.EventLoops;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -57,6 +57,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   private final SnapshotDownloadQueue downloads = new SnapshotDownloadQueue();
   private final OnlineBackupSource backups;
   private final Executor backupPool;
+  private final ScheduledExecutorService timer;
   private final LongConsumer downloadRecorder;
   private final LongSupplier nanoClock;
   private final StoreMaintenance maintenance;
@@ -66,6 +67,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
 
   /// @param version the etcd version that this member reports, as `major.minor.patch`
   /// @param scanExecutor runs full-store scans serially
+  /// @param timer only dispatches tasks to event loops
   /// @param downloadRecorder receives the duration of each snapshot download in nanoseconds
   /// @param defragmentTask rewrites the store's files
   public MaintenanceService(
@@ -74,6 +76,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
       LeadershipTransferManager transfers,
       Executor scanExecutor,
       OnlineBackupSource backups,
+      ScheduledExecutorService timer,
       LongConsumer downloadRecorder,
       Runnable defragmentTask) {
     this.writeExecutor = context.writes();
@@ -82,6 +85,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     this.transfers = transfers;
     this.status = new StatusReporter(context, version);
     this.backups = backups;
+    this.timer = timer;
     this.backupPool = context.pools().backups();
     this.downloadRecorder = downloadRecorder;
     this.nanoClock = context.nanoClock();
@@ -166,10 +170,11 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     long startNanos = nanoClock.getAsLong();
     var download =
         new SnapshotDownload(
-            (ServerCallStreamObserver<SnapshotResponse>) observer,
             Context.currentContextExecutor(loops.current()),
             backups,
             backupPool,
+            timer,
+            this::snapshotHeartbeat,
             closed -> {
               downloads.remove(closed);
               downloadRecorder.accept(nanoClock.getAsLong() - startNanos);
@@ -177,6 +182,16 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     if (!downloads.add(download)) {
       CallAccount.current().connection().recordRefusal(Refusals.Reason.STARVED);
     }
+    Reply.to(observer).send(download, SnapshotResponse.getDefaultInstance());
+  }
+
+  /// etcd's client takes the version from the first message, and some others stop reading once no
+  /// bytes remain. The store's size approximates that of the file.
+  private SnapshotResponse snapshotHeartbeat() {
+    return SnapshotResponse.newBuilder()
+        .setVersion(status.clusterVersion().map(ApiVersion::toString).orElse(""))
+        .setRemainingBytes(maintenance.store().sizeBytes())
+        .build();
   }
 
   @Override

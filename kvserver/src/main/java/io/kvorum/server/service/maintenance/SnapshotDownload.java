@@ -2,31 +2,39 @@ package io.kvorum.server.service.maintenance;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
-import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.StatusRuntimeException;
 import io.kvorum.backup.OnlineBackupSource;
 import io.kvorum.proto.etcd.SnapshotResponse;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.pipeline.GrpcErrors;
-import io.kvorum.server.pipeline.admission.CallAccount;
+import io.kvorum.server.response.Piece;
+import io.kvorum.server.response.ResponseSource;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Streams one backup to a client (etcd API: Maintenance.Snapshot, spec/snapshot-file.md §1).
 ///
-/// A `backups-n` thread produces the backup in chunks, and the event loop sends each chunk when the
-/// call is ready. A slow consumer blocks the producer thread. Confined to the call's event loop,
-/// except for [#start] and [ChunkProducer].
-final class SnapshotDownload {
+/// A `backups-n` thread produces the backup in chunks, each of which becomes one piece. A slow
+/// client blocks that thread. Until the first chunk, which takes a pass over the store, the client
+/// receives heartbeats. Confined to the call's event loop, except for [#start] and [ChunkProducer].
+final class SnapshotDownload implements ResponseSource {
   private static final Logger log = LoggerFactory.getLogger(SnapshotDownload.class);
 
   /// The same size that etcd uses.
@@ -35,7 +43,9 @@ final class SnapshotDownload {
   /// The maximum number of queued chunks.
   private static final int MAX_QUEUED_CHUNKS = 4;
 
-  private final ServerCallStreamObserver<SnapshotResponse> call;
+  /// Well below the idle timeouts of proxies and load balancers.
+  private static final long HEARTBEAT_SECONDS = 5;
+
   private final Executor loop;
   private final CallAccount account = CallAccount.current();
   private final OnlineBackupSource backups;
@@ -44,27 +54,37 @@ final class SnapshotDownload {
   private final AtomicBoolean isStarted = new AtomicBoolean();
   private final Queue<Chunk> queue = new ArrayDeque<>();
   private final Semaphore permits = new Semaphore(MAX_QUEUED_CHUNKS);
+  private final Future<?> heartbeats;
+  private @Nullable Demand demand; // null unless the sender is waiting for a chunk
+  private @Nullable Status failure;
   private volatile boolean closed;
 
   /// A batch of messages. The last chunk contains the digest.
   private record Chunk(List<SnapshotResponse> messages, boolean isLast) {}
 
+  private record Demand(Piece piece, CompletableFuture<Boolean> hasMore) {}
+
   /// @param pool runs the producer
+  /// @param heartbeat returns a message without a blob
   /// @param onClosed runs once, however the download ends
   SnapshotDownload(
-      ServerCallStreamObserver<SnapshotResponse> call,
       Executor loop,
       OnlineBackupSource backups,
       Executor pool,
+      ScheduledExecutorService timer,
+      Supplier<SnapshotResponse> heartbeat,
       Consumer<SnapshotDownload> onClosed) {
-    this.call = call;
     this.loop = loop;
     this.backups = backups;
     this.pool = pool;
     this.onClosed = onClosed;
+    this.heartbeats =
+        timer.scheduleWithFixedDelay(
+            () -> loop.execute(() -> sendHeartbeat(heartbeat)),
+            HEARTBEAT_SECONDS,
+            HEARTBEAT_SECONDS,
+            TimeUnit.SECONDS);
     account.pin(); // so that the call is ended if its client stalls
-    call.setOnCancelHandler(this::close);
-    call.setOnReadyHandler(this::send);
   }
 
   /// Starts the producer. Idempotent, and does not block.
@@ -78,21 +98,24 @@ final class SnapshotDownload {
     }
   }
 
-  private void add(Chunk chunk) {
-    queue.add(chunk);
-    send();
+  @Override
+  public CompletableFuture<Boolean> read(Piece piece) {
+    Demand next = new Demand(piece, new CompletableFuture<>());
+    demand = next;
+    serve();
+    return next.hasMore();
   }
 
-  private void send() {
-    while (!closed && !queue.isEmpty() && call.isReady()) {
-      Chunk chunk = queue.remove();
-      permits.release();
-      chunk.messages().forEach(call::onNext);
-      if (chunk.isLast()) {
-        close();
-        call.onCompleted();
-      }
+  private void sendHeartbeat(Supplier<SnapshotResponse> heartbeat) {
+    if (!heartbeats.isCancelled() && demand != null) {
+      supply(demand, new Chunk(List.of(heartbeat.get()), false));
     }
+  }
+
+  private void add(Chunk chunk) {
+    heartbeats.cancel(false);
+    queue.add(chunk);
+    serve();
   }
 
   private void fail(Status status) {
@@ -100,19 +123,39 @@ final class SnapshotDownload {
       log.atWarn()
           .addKeyValue("error", status.getDescription())
           .log("failed to send database snapshot to client");
-      close();
-      call.onError(status.asRuntimeException());
+      failure = status;
+      serve();
     }
   }
 
-  private void close() {
-    if (!closed) {
-      closed = true;
-      queue.clear();
-      permits.release(); // unblock the producer thread
-      account.unpin();
-      onClosed.accept(this);
+  private void serve() {
+    if (demand != null && failure != null) {
+      demand.hasMore().completeExceptionally(failure.asRuntimeException());
+    } else if (demand != null && !queue.isEmpty()) {
+      permits.release();
+      supply(demand, queue.remove());
     }
+  }
+
+  private void supply(Demand served, Chunk chunk) {
+    demand = null;
+    try {
+      chunk.messages().forEach(served.piece()::add);
+      served.hasMore().complete(!chunk.isLast());
+    } catch (StatusRuntimeException e) {
+      served.hasMore().completeExceptionally(e);
+    }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    demand = null;
+    heartbeats.cancel(false);
+    queue.clear();
+    permits.release(); // unblock the producer thread
+    account.unpin();
+    onClosed.accept(this);
   }
 
   /// Splits the backup into messages. Confined to a `backups-n` thread.

@@ -2,10 +2,11 @@ package io.kvorum.server.service.watch;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.mvcc.watch.WatchSink.Batch;
-import io.kvorum.server.pipeline.admission.CallAccount;
-import io.kvorum.server.pipeline.admission.MemoryBudget.Reservation;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.Reservation;
+import io.kvorum.server.response.NetworkBuffers;
+import io.netty.buffer.ByteBuf;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -14,7 +15,7 @@ import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.TreeMap;
 
-/// Lets the slow readers of the same events share one encoded copy (decision 13).
+/// Lets the watchers of the same large events share one encoded copy (decision 13).
 ///
 /// If a thousand watchers are sent a value of 1 MB over a narrow link, all of them have it in
 /// flight for a long time. With a copy each, that would take a gigabyte, or they would have to take
@@ -36,38 +37,53 @@ final class SharedEvents {
     }
   }
 
-  /// @param readers guarded by the lock
-  @SuppressWarnings("ArrayRecordComponent") // equal only to itself, which is intended
-  private record Copy(Key key, byte[] bytes, Reservation memory, SequencedSet<Reader> readers) {}
+  private static final class Copy {
+    final Key key;
+    final ByteBuf bytes;
+    final Reservation memory;
+    final SequencedSet<Reader> readers = new LinkedHashSet<>(); // guarded by the lock
+
+    Copy(Key key, ByteBuf bytes, Reservation memory) {
+      this.key = key;
+      this.bytes = bytes;
+      this.memory = memory;
+    }
+  }
 
   /// Adds a reader to the copy of these events, if there is one.
   ///
   /// @param onPreempted must end the call, and must not block
   Optional<Reader> tryJoin(Batch batch, CallAccount call, Runnable onPreempted) {
-    Copy copy;
+    Reader reader;
     synchronized (this) {
-      copy = copies.get(Key.of(batch));
+      Copy copy = copies.get(Key.of(batch));
+      if (copy == null) {
+        return Optional.empty();
+      }
+      reader = new Reader(copy, call, onPreempted);
     }
-    if (copy == null || !WatchFrame.isEncodingOf(copy.bytes(), batch)) {
-      return Optional.empty();
+    if (NetworkBuffers.isEncodingOf(reader.bytes(), toFrame(batch)::writeEvents)) {
+      return Optional.of(reader);
     }
-    synchronized (this) {
-      return copy.equals(copies.get(copy.key()))
-          ? Optional.of(new Reader(copy, call, onPreempted))
-          : Optional.empty();
-    }
+    reader.close();
+    return Optional.empty();
+  }
+
+  private static WatchFrame toFrame(Batch batch) {
+    return new WatchFrame(ByteString.EMPTY, batch.events(), batch.withPrevKv());
   }
 
   /// Encodes the events, and returns their first reader.
   ///
   /// @param memory granted for the copy, which takes it over
   Reader create(Batch batch, Reservation memory, CallAccount call, Runnable onPreempted) {
-    byte[] bytes = WatchFrame.encode(batch.events(), batch.withPrevKv());
-    Copy copy = new Copy(Key.of(batch), bytes, memory, new LinkedHashSet<>());
+    WatchFrame frame = toFrame(batch);
+    ByteBuf bytes = NetworkBuffers.encodeToShare(frame.eventBytes(), frame::writeEvents);
+    Copy copy = new Copy(Key.of(batch), bytes, memory);
     synchronized (this) {
       Reader first = new Reader(copy, call, onPreempted);
       if (memory.transferTo(call, () -> preempt(copy))) {
-        copies.put(copy.key(), copy);
+        copies.put(copy.key, copy);
       } else {
         onPreempted.run();
       }
@@ -79,27 +95,27 @@ final class SharedEvents {
     List<Reader> readers;
     synchronized (this) {
       unlist(copy);
-      readers = List.copyOf(copy.readers());
+      readers = List.copyOf(copy.readers);
     }
     readers.forEach(reader -> reader.onPreempted.run());
   }
 
   @GuardedBy("this")
   private void unlist(Copy copy) {
-    copies.remove(copy.key(), copy);
+    copies.remove(copy.key, copy);
   }
 
   /// Returns whether the reader was the last.
   private synchronized boolean remove(Reader reader) {
     Copy copy = reader.copy;
-    boolean wasCharged = copy.readers().getFirst() == reader;
-    copy.readers().remove(reader);
-    if (copy.readers().isEmpty()) {
+    boolean wasCharged = copy.readers.getFirst() == reader;
+    copy.readers.remove(reader);
+    if (copy.readers.isEmpty()) {
       unlist(copy);
     } else if (wasCharged) {
-      var unused = copy.memory().transferTo(copy.readers().getFirst().call, () -> preempt(copy));
+      var unused = copy.memory.transferTo(copy.readers.getFirst().call, () -> preempt(copy));
     }
-    return copy.readers().isEmpty();
+    return copy.readers.isEmpty();
   }
 
   /// One call's use of a copy.
@@ -112,20 +128,21 @@ final class SharedEvents {
       this.copy = copy;
       this.call = call;
       this.onPreempted = onPreempted;
-      copy.readers().add(this);
+      copy.readers.add(this);
       call.pin();
     }
 
-    /// Returns the events in wire format.
-    ByteString bytes() {
-      return UnsafeByteOperations.unsafeWrap(copy.bytes());
+    /// Returns the events in wire format. The caller must not move the buffer's indexes.
+    ByteBuf bytes() {
+      return copy.bytes;
     }
 
     /// Must be called exactly once.
     void close() {
       call.unpin();
       if (remove(this)) {
-        copy.memory().release();
+        copy.bytes.release();
+        copy.memory.release();
       }
     }
   }

@@ -3,26 +3,27 @@ package io.kvorum.server.service.watch;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.watch.CreateWatchRequest;
 import io.kvorum.mvcc.watch.WatchMessage;
 import io.kvorum.mvcc.watch.WatchSink;
 import io.kvorum.mvcc.watch.WatchStream;
 import io.kvorum.proto.etcd.WatchRequest;
+import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.kv.WatchRequests;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.ConnectionAccount;
+import io.kvorum.server.admission.Refusals;
+import io.kvorum.server.admission.Reservation;
+import io.kvorum.server.admission.SnapshotPins;
 import io.kvorum.server.pipeline.GrpcErrors;
-import io.kvorum.server.pipeline.ResponseMemoryLimiter;
 import io.kvorum.server.pipeline.StreamAuthorizer;
-import io.kvorum.server.pipeline.StreamResetTracer;
-import io.kvorum.server.pipeline.admission.CallAccount;
-import io.kvorum.server.pipeline.admission.ConnectionAccount;
-import io.kvorum.server.pipeline.admission.MemoryBudget.Size;
-import io.kvorum.server.pipeline.admission.Refusals;
-import io.kvorum.server.pipeline.admission.SnapshotPins;
+import io.kvorum.server.response.ResponseSender;
+import io.kvorum.server.response.ResponseSource;
 import io.kvorum.server.transport.net.CallStream;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -35,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// messages to the client as long as it is authorized to see them.
 ///
 /// The next request is read only while the call is writable, which bounds the responses queued
-/// behind a slow consumer or an [EventSender]. The call stays open after the client half-closes.
+/// behind a slow consumer or a large response. The call stays open after the client half-closes.
 /// Confined to the call's event loop.
 final class WatchCall extends ServerCall.Listener<WatchRequest> implements WatchSink {
   /// The heap overhead of a watch stream, excluding its call and watchers.
@@ -49,32 +50,29 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   private static final Metadata.Key<String> CLIENT_API_VERSION =
       Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
 
-  private final ServerCall<WatchRequest, WatchFrame> call;
+  private final ServerCall<WatchRequest, WatchResponse> call;
   private final boolean isGoClient;
   private final WatchService service;
   private final StreamAuthorizer authorizer;
   private final CallAccount account = CallAccount.current();
   private final Executor loop;
-  private final Executor turns = StreamResetTracer.currentTurns();
   private final WatchStream stream;
   private final ProgressNotifyScheduler.Ticker ticker;
-  private final CallStream transport = StreamResetTracer.currentStream().orElseThrow();
-  private final Runnable preemptCall = StreamResetTracer.preemptAction();
-  private final ResponseMemoryLimiter memoryLimiter;
-  private final ArrayDeque<WatchMessage> pendingMessages = new ArrayDeque<>();
+  private final CallStream transport = CallStream.ofCurrentCall();
+  private final ResponseSender sender;
+  private final WatchMemory memory;
   private final Set<Long> revokedWatchers = new TreeSet<>(); // watchers that have missed an event
-  private @Nullable EventSender activeSender; // null unless events are bypassing gRPC
   private SharedEvents.@Nullable Reader nextEvents; // set between tryReserve and send, if shared
-  private @Nullable Status
-      reauthenticationStatus; // null unless the credentials have become invalid
   private @Nullable AuthState lastCheckedAuthState; // null until the first reauthorization
   private long chargedBytes;
   private long requestCount;
   private boolean readWhenReady;
+  private int largeRevisions; // whose readers are open
+  private boolean isEnding; // once the responses so far have been sent
   private boolean closed;
 
   WatchCall(
-      ServerCall<WatchRequest, WatchFrame> call,
+      ServerCall<WatchRequest, WatchResponse> call,
       Metadata headers,
       WatchService service,
       StreamAuthorizer authorizer,
@@ -84,7 +82,16 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     this.service = service;
     this.authorizer = authorizer;
     this.loop = loop;
-    this.memoryLimiter = new ResponseMemoryLimiter(service.budget, loop, this::onReady);
+    this.sender =
+        new ResponseSender(
+            transport,
+            () -> call.sendMessage(WatchResponse.getDefaultInstance()),
+            status -> {
+              call.close(status, new Metadata());
+              close();
+            },
+            this::resume);
+    this.memory = new WatchMemory(transport, this::resume);
     this.stream = service.hub.open(this, loop);
     this.ticker = service.progressScheduler.start(loop, stream::tick);
     chargeWatchers();
@@ -118,7 +125,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     }
     chargeWatchers();
     if (++requestCount % MAX_REQUESTS_PER_TURN == 0) {
-      turns.execute(this::readNext);
+      transport.defer(this::readNext);
     } else {
       readNext();
     }
@@ -155,12 +162,11 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     if (rejection == AuthError.OLD_REVISION && isGoClient && authorizer.hasFreshToken()) {
       // The Go client authenticates before each stream, so this token raced with an auth change.
       // The age check bounds the retries of a client that cannot get a new token.
-      reauthenticationStatus = retryableStatus.orElseThrow();
-      closeForReauthentication();
+      end(retryableStatus.orElseThrow());
     } else if (retryableStatus.isPresent()) {
       reauthorizeWatchers(); // the next tick may be about to close the stream
     }
-    if (reauthenticationStatus == null) {
+    if (!isEnding) {
       stream.deny(reason(rejection));
     }
   }
@@ -199,23 +205,17 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     if (retryableStatus.isEmpty()) {
       return Optional.of(reason(rejection));
     }
-    reauthenticationStatus = retryableStatus.get();
-    closeForReauthentication();
+    end(retryableStatus.get());
     return Optional.empty();
   }
 
-  /// Deferred while an [EventSender] is active, so that no message is truncated.
-  private void closeForReauthentication() {
-    if (reauthenticationStatus != null && activeSender == null && !closed) {
-      fail(reauthenticationStatus);
-    }
+  /// Ends the call after the responses so far, so that none is truncated.
+  private void end(Status status) {
+    isEnding = true;
+    sender.finish(status);
   }
 
-  @Override
-  public void onReady() {
-    if (call.isReady()) {
-      memoryLimiter.onDrained();
-    }
+  private void resume() {
     if (!isReady()) {
       return;
     }
@@ -236,117 +236,95 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     close();
   }
 
-  private void fail(Status status) {
-    call.close(status, new Metadata());
-    close();
-  }
-
   private void close() {
     if (!closed) {
       closed = true;
       service.onCallClosed(this);
       ticker.stop();
-      memoryLimiter.release();
-      if (activeSender != null) {
-        activeSender.abort();
-      }
+      memory.release();
+      sender.close();
       stream.close();
     }
   }
 
   @Override
   public boolean isReady() {
-    return !closed && activeSender == null && !memoryLimiter.isWaiting() && call.isReady();
+    return sender.isReady() && largeRevisions == 0 && !memory.isWaiting();
   }
 
-  /// A large response is copied into the call's own buffers while there is spare memory. Otherwise
-  /// it is sent from a shared copy, and waits only if there is no memory for that either.
+  /// Large events are sent from a copy that all their watchers share.
   @Override
   public boolean tryReserve(Batch batch) {
-    if (batch.bytes() < ResponseMemoryLimiter.LARGE_RESPONSE_BYTES) {
-      return memoryLimiter.tryAcquireSmall(batch.bytes());
+    if (batch.bytes() < ResponseSender.READY_BYTES) {
+      return memory.canSendSmall(batch.bytes());
     }
-    if (memoryLimiter.tryAcquireSpare(batch.bytes())) {
-      return true;
-    }
-    SharedEvents shared = service.sharedEvents;
     nextEvents =
-        shared
-            .tryJoin(batch, account, preemptCall)
-            .or(
-                () ->
-                    memoryLimiter
-                        .tryTake(Size.ofHeap(batch.bytes()))
-                        .map(memory -> shared.create(batch, memory, account, preemptCall)))
+        service
+            .sharedEvents
+            .tryJoin(batch, account, transport::preempt)
+            .or(() -> memory.tryTake(batch.bytes()).flatMap(granted -> share(batch, granted)))
             .orElse(null);
     if (nextEvents != null) {
-      memoryLimiter.release(); // another call can have made the copy while this one was waiting
+      memory.release(); // another call can have made the copy while this one was waiting
     }
     return nextEvents != null;
   }
 
+  private Optional<SharedEvents.Reader> share(Batch batch, Reservation granted) {
+    try {
+      return Optional.of(service.sharedEvents.create(batch, granted, account, transport::preempt));
+    } catch (StatusRuntimeException e) {
+      granted.release();
+      loop.execute(() -> end(e.getStatus()));
+      return Optional.empty();
+    }
+  }
+
   @Override
   public Optional<Runnable> tryReserveChunks(long heapBytes) {
-    return memoryLimiter
-        .tryTake(Size.ofHeap(heapBytes))
+    return memory
+        .tryTake(heapBytes)
         .map(
-            memory -> {
-              SnapshotPins.Pin pin = service.snapshotPins.add(account, preemptCall);
+            granted -> {
+              SnapshotPins.Pin pin = service.snapshotPins.add(account, transport::preempt);
               return () -> {
                 pin.release();
-                memory.release();
+                granted.release();
               };
             });
   }
 
   @Override
   public void send(WatchMessage message) {
-    if (nextEvents != null) {
-      SharedEvents.Reader events = nextEvents;
-      nextEvents = null;
-      sendShared(message, events);
-      return;
-    }
-    if (activeSender != null) {
-      pendingMessages.add(message);
-      return;
-    }
+    ResponseSource source = toSource(message);
     if (isForbidden(message)) {
-      return;
-    }
-    for (WatchFrame frame : service.encoder.frames(message)) {
-      if (closed) {
-        break;
-      }
-      if (frame.sizeBytes() > WatchFrame.MAX_BYTES) {
-        fail(GrpcErrors.watchResponseTooLarge(frame.sizeBytes()));
-      } else if (message instanceof WatchMessage.ChunkedEvents) {
-        transport.sendPrefix(() -> call.sendMessage(frame));
-      } else {
-        call.sendMessage(frame);
-      }
-    }
-    if (message instanceof WatchMessage.ChunkedEvents chunked) {
-      if (closed) {
-        chunked.events().close();
-      } else {
-        start(new LargeRevisionSender(chunked, service.encoder, call, transport, this::onSent));
-      }
-    }
-  }
-
-  private void sendShared(WatchMessage message, SharedEvents.Reader events) {
-    if (isForbidden(message)) {
-      events.close();
+      source.close();
     } else {
-      List<WatchFrame> frames = service.encoder.frames(message);
-      start(new SharedEventSender(frames, events, call, transport, this::onSent));
+      sender.send(source);
     }
   }
 
-  private void start(EventSender sender) {
-    activeSender = sender;
-    sender.start();
+  private ResponseSource toSource(WatchMessage message) {
+    if (message instanceof WatchMessage.ChunkedEvents chunked) {
+      largeRevisions++;
+      return new LargeRevisionSource(
+          chunked,
+          service.encoder,
+          () -> {
+            largeRevisions--;
+            loop.execute(this::resume);
+          });
+    }
+    List<WatchFrame> frames = service.encoder.frames(message);
+    if (nextEvents != null) {
+      ResponseSource shared = new SharedEventSource(frames, nextEvents);
+      nextEvents = null;
+      return shared;
+    }
+    return piece -> {
+      frames.forEach(frame -> frame.addTo(piece));
+      return ResponseSource.LAST;
+    };
   }
 
   /// Returns whether a message contains events that the client is not authorized to see, or reports
@@ -354,13 +332,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   private boolean isForbidden(WatchMessage message) {
     return switch (message) {
       case WatchMessage.Events events -> isForbidden(events.recipient().watchId());
-      case WatchMessage.ChunkedEvents chunked -> {
-        boolean isForbidden = isForbidden(chunked.recipient().watchId());
-        if (isForbidden) {
-          chunked.events().close();
-        }
-        yield isForbidden;
-      }
+      case WatchMessage.ChunkedEvents chunked -> isForbidden(chunked.recipient().watchId());
       case WatchMessage.Progress(long watchId, var revision) -> revokedWatchers.contains(watchId);
       case WatchMessage.StreamProgress streamProgress -> !revokedWatchers.isEmpty();
       case WatchMessage.Denied(OptionalLong watchId, var reason, var revision) -> {
@@ -397,14 +369,5 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
       cancelReason(rejection.get()).ifPresent(reason -> stream.terminate(watchId, reason));
     }
     return rejection.isPresent();
-  }
-
-  private void onSent() {
-    activeSender = null;
-    closeForReauthentication();
-    while (activeSender == null && !pendingMessages.isEmpty()) {
-      send(pendingMessages.remove());
-    }
-    onReady();
   }
 }

@@ -28,8 +28,7 @@ final class WatchResponseEncoder {
   }
 
   /// Returns the responses for one message, which must be sent back to back. For
-  /// [WatchMessage.ChunkedEvents], returns only the response prefix, or nothing if the events are
-  /// fragmented; [#continuationFrames] returns the rest.
+  /// [WatchMessage.ChunkedEvents], returns the response without its events; see also [#fragments].
   List<WatchFrame> frames(WatchMessage message) {
     return switch (message) {
       case WatchMessage.Created(long id, long revision) ->
@@ -62,25 +61,15 @@ final class WatchResponseEncoder {
           target.allowFragments()
               ? encodeFragments(target, headers.at(revision), events, Position.LAST)
               : List.of(newFrame(target, headers.at(revision), events, Position.LAST));
-      case WatchMessage.ChunkedEvents chunked ->
-          chunked.recipient().allowFragments()
-              ? List.of()
-              : List.of(
-                  WatchFrame.prefix(
-                      encodeHead(
-                          chunked.recipient(), headers.at(chunked.revision()), Position.LAST),
-                      chunked));
+      case WatchMessage.ChunkedEvents(var target, long revision, var events) ->
+          List.of(newFrame(target, headers.at(revision), List.of(), Position.LAST));
     };
   }
 
-  /// Encodes the next batch of events of a large revision, either as a continuation of the current
-  /// response or as fragments.
-  List<WatchFrame> continuationFrames(
+  /// Returns the fragments for the next events of a large revision.
+  List<WatchFrame> fragments(
       WatchMessage.ChunkedEvents message, List<EncodedEvent> events, Position position) {
-    WatchMessage.Recipient target = message.recipient();
-    return target.allowFragments()
-        ? encodeFragments(target, headers.at(message.revision()), events, position)
-        : List.of(new WatchFrame(ByteString.EMPTY, events, target.withPrevKv()));
+    return encodeFragments(message.recipient(), headers.at(message.revision()), events, position);
   }
 
   enum Position {

@@ -1,31 +1,28 @@
 package io.kvorum.server.service.watch;
 
-import static io.kvorum.server.member.config.Settings.WATCH_PROGRESS_NOTIFY_INTERVAL;
+import static io.kvorum.server.config.Settings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
 
 import io.grpc.BindableService;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.ServiceDescriptor;
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.mvcc.watch.WatchStream;
 import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
+import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.replica.auth.AuthState;
-import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.admission.ConnectionAccount;
+import io.kvorum.server.admission.SnapshotPins;
+import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.pipeline.AccessControl;
 import io.kvorum.server.pipeline.ResponseHeaders;
 import io.kvorum.server.pipeline.ServiceContext;
 import io.kvorum.server.pipeline.StreamAuthorizer;
-import io.kvorum.server.pipeline.admission.ConnectionAccount;
-import io.kvorum.server.pipeline.admission.MemoryBudget;
-import io.kvorum.server.pipeline.admission.SnapshotPins;
 import io.kvorum.server.transport.net.EventLoops;
-import java.io.InputStream;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,18 +34,11 @@ import java.util.concurrent.ScheduledExecutorService;
 /// Implements etcd's Watch API (spec/api.md §3.3). The [WatchHub] serves each call on its
 /// connection's event loop.
 ///
-/// Does not extend the generated base class, because its responses share pre-encoded events
-/// ([WatchFrame]).
+/// Does not extend the generated base class, because it controls when the next request is read.
 public final class WatchService implements BindableService {
-  private static final MethodDescriptor<WatchRequest, WatchFrame> WATCH =
-      WatchGrpc.getWatchMethod().toBuilder(
-              WatchGrpc.getWatchMethod().getRequestMarshaller(), new FrameMarshaller())
-          .build();
-
   final WatchHub hub;
   final WatchResponseEncoder encoder;
   final ProgressNotifyScheduler progressScheduler;
-  final MemoryBudget budget;
   final SnapshotPins snapshotPins;
   final SharedEvents sharedEvents = new SharedEvents();
   final AccessControl access;
@@ -59,8 +49,7 @@ public final class WatchService implements BindableService {
   /// Options for sending responses.
   ///
   /// @param fragmentBytes see [WatchResponseEncoder]
-  /// @param budget the memory shared by the large responses of all calls
-  record SendOptions(int fragmentBytes, MemoryBudget budget, SnapshotPins snapshotPins) {}
+  record SendOptions(int fragmentBytes, SnapshotPins snapshotPins) {}
 
   /// Creates the service.
   ///
@@ -74,13 +63,7 @@ public final class WatchService implements BindableService {
         context.loops(),
         new ProgressNotifyScheduler(
             timer, jitter::nextDouble, config.get(WATCH_PROGRESS_NOTIFY_INTERVAL)),
-        new SendOptions(
-            config.requestSizes().watchFragmentBytes(),
-            new MemoryBudget(
-                new MemoryBudget.Size(
-                    config.watchMemoryBytes(), Runtime.getRuntime().maxMemory() / 16),
-                context.nanoClock()),
-            context.snapshotPins()),
+        new SendOptions(config.requestSizes().watchFragmentBytes(), context.snapshotPins()),
         context.access());
   }
 
@@ -96,23 +79,18 @@ public final class WatchService implements BindableService {
     this.loops = loops;
     this.progressScheduler = progressScheduler;
     this.snapshotPins = sendOptions.snapshotPins();
-    this.budget = sendOptions.budget();
     this.access = access;
   }
 
   @Override
   public ServerServiceDefinition bindService() {
-    ServiceDescriptor generatedDescriptor = WatchGrpc.getServiceDescriptor();
-    ServiceDescriptor descriptor =
-        ServiceDescriptor.newBuilder(generatedDescriptor.getName())
-            .setSchemaDescriptor(generatedDescriptor.getSchemaDescriptor())
-            .addMethod(WATCH)
-            .build();
-    return ServerServiceDefinition.builder(descriptor).addMethod(WATCH, this::startCall).build();
+    return ServerServiceDefinition.builder(WatchGrpc.getServiceDescriptor())
+        .addMethod(WatchGrpc.getWatchMethod(), this::startCall)
+        .build();
   }
 
   private ServerCall.Listener<WatchRequest> startCall(
-      ServerCall<WatchRequest, WatchFrame> call, Metadata headers) {
+      ServerCall<WatchRequest, WatchResponse> call, Metadata headers) {
     StreamAuthorizer authorizer = StreamAuthorizer.forCurrentCall(access);
     WatchCall watchCall = new WatchCall(call, headers, this, authorizer, loops.current());
     openCalls.add(watchCall);
@@ -135,27 +113,13 @@ public final class WatchService implements BindableService {
         .collect(groupingBy(WatchCall::connection, mapping(WatchCall::stream, toList())));
   }
 
-  /// Cancels watchers whose clients have lost read permission, and preempts calls that starve
-  /// others of memory. Called a few times per second, from a single thread.
+  /// Cancels watchers whose clients have lost read permission. Called a few times per second, from
+  /// a single thread.
   public void tick() {
-    budget.tick();
     Optional<AuthState> currentAuthState = Optional.of(access.state());
     if (!currentAuthState.equals(lastAuthState)) {
       lastAuthState = currentAuthState;
       openCalls.forEach(WatchCall::scheduleReauthorization);
-    }
-  }
-
-  /// Passes frames through, since they are already encoded.
-  private static final class FrameMarshaller implements MethodDescriptor.Marshaller<WatchFrame> {
-    @Override
-    public InputStream stream(WatchFrame frame) {
-      return frame;
-    }
-
-    @Override
-    public WatchFrame parse(InputStream stream) {
-      throw new UnsupportedOperationException("parsing responses is not supported on the server");
     }
   }
 }

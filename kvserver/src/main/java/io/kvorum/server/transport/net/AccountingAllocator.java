@@ -1,6 +1,6 @@
 package io.kvorum.server.transport.net;
 
-import io.kvorum.server.pipeline.admission.ConnectionAccount;
+import io.kvorum.server.admission.ConnectionAccount;
 import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 ///
 /// Every layer allocates through it: the socket, TLS, the HTTP codecs, gRPC and the JSON gateway.
 /// The accounting is therefore accurate no matter which layer retains a buffer or a slice of it.
+/// Only the pieces of responses account for themselves.
 ///
 /// Thread-safe.
 final class AccountingAllocator extends AbstractByteBufAllocator {
@@ -23,12 +24,6 @@ final class AccountingAllocator extends AbstractByteBufAllocator {
 
   /// The maximum HTTP/2 frame header size, including the pad length and priority fields.
   private static final int FRAME_HEADER_BYTES = 15;
-
-  /// Enough for a message's length and a response header.
-  private static final int PREFIX_BYTES = 128;
-
-  private static final ThreadLocal<Boolean> IS_SENDING_PREFIX =
-      ThreadLocal.withInitial(() -> false);
 
   private final ByteBufAllocator pool = ByteBufAllocator.DEFAULT;
   private final ByteBuffer empty = Unpooled.EMPTY_BUFFER.nioBuffer();
@@ -54,25 +49,6 @@ final class AccountingAllocator extends AbstractByteBufAllocator {
     return initialCapacity <= FRAME_HEADER_BYTES && channel.isWritable()
         ? pool.directBuffer(initialCapacity)
         : super.buffer(initialCapacity);
-  }
-
-  /// Runs a task for which grpc-java gets less than it asks for. Its framer allows that, and asks
-  /// again when a buffer is full.
-  static void withSmallMessageBuffers(Runnable task) {
-    IS_SENDING_PREFIX.set(true);
-    try {
-      task.run();
-    } finally {
-      IS_SENDING_PREFIX.set(false);
-    }
-  }
-
-  /// grpc-java uses this overload for messages.
-  @Override
-  public ByteBuf buffer(int initialCapacity, int maxCapacity) {
-    return initialCapacity > PREFIX_BYTES && IS_SENDING_PREFIX.get()
-        ? super.buffer(PREFIX_BYTES, maxCapacity)
-        : super.buffer(initialCapacity, maxCapacity);
   }
 
   @Override

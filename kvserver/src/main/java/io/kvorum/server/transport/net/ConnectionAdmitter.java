@@ -1,14 +1,15 @@
 package io.kvorum.server.transport.net;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
-import io.kvorum.server.pipeline.admission.ClientBudget;
-import io.kvorum.server.pipeline.admission.ConnectionAccount;
-import io.kvorum.server.pipeline.admission.ConnectionActivity;
-import io.kvorum.server.pipeline.admission.Refusals;
+import io.kvorum.server.admission.ConnectionAccount;
+import io.kvorum.server.admission.ConnectionActivity;
+import io.kvorum.server.admission.MemoryLedger;
+import io.kvorum.server.admission.Refusals;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.channel.socket.SocketChannelConfig;
 import io.netty.util.AttributeKey;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.GlobalEventExecutor;
@@ -27,16 +28,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /// Admits new connections. Each gets a share of its event loop, a deadline for its first request,
-/// and an account in the [ClientBudget], which is charged for its buffers and can evict it.
+/// and an account in the [MemoryLedger], which is charged for its buffers and can evict it.
 ///
 /// Each event loop admits its own connections, but the bookkeeping is shared.
-final class ConnectionAdmitter {
+public final class ConnectionAdmitter {
   private static final AttributeKey<ConnectionAccount> ACCOUNT = AttributeKey.valueOf("account");
 
   /// The clients of a Unix socket have no address of their own.
   private static final String UNIX_ADDRESS = "unix";
 
-  private final ClientBudget budget;
+  private final MemoryLedger ledger;
   private final Duration prefaceTimeout;
   private final Consumer<Channel> hook;
   private final ChannelGroup openChannels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
@@ -57,14 +58,14 @@ final class ConnectionAdmitter {
 
   private record PendingState(String address, Future<?> deadline) {}
 
-  ConnectionAdmitter(ClientBudget budget, Duration prefaceTimeout, Consumer<Channel> hook) {
-    this.budget = budget;
+  public ConnectionAdmitter(MemoryLedger ledger, Duration prefaceTimeout, Consumer<Channel> hook) {
+    this.ledger = ledger;
     this.prefaceTimeout = prefaceTimeout;
     this.hook = hook;
   }
 
   /// Returns the account of an admitted connection.
-  static ConnectionAccount getAccount(Channel channel) {
+  public static ConnectionAccount getAccount(Channel channel) {
     return channel.attr(ACCOUNT).get();
   }
 
@@ -72,7 +73,7 @@ final class ConnectionAdmitter {
   /// request head, or the HTTP/2 preface and SETTINGS frame, before a deadline. If too many
   /// connections are pending, closes the oldest one from the address with the most pending
   /// connections.
-  void admit(Channel channel) {
+  public void admit(Channel channel) {
     EventLoop loop = channel.eventLoop();
     ConnectionActivity activity =
         channel.remoteAddress() instanceof InetSocketAddress remote
@@ -83,7 +84,7 @@ final class ConnectionAdmitter {
                 System::nanoTime)
             : new ConnectionActivity(UNIX_ADDRESS, UNIX_ADDRESS, loop, System::nanoTime);
     Runnable abort = () -> LingeringCloseHandler.closeNow(channel);
-    ConnectionAccount account = budget.open(activity, () -> loop.execute(abort));
+    ConnectionAccount account = ledger.open(activity, () -> loop.execute(abort));
     channel.attr(ACCOUNT).set(account);
     channel.config().setAllocator(new AccountingAllocator(channel, account));
     channel.pipeline().addFirst(new LingeringCloseHandler());
@@ -107,20 +108,32 @@ final class ConnectionAdmitter {
     hook.accept(channel);
     evicted.ifPresent(oldest -> refuse(oldest, Refusals.Reason.CONNECTIONS));
     if (isAborted) {
-      loop.execute(() -> ClientPort.reset(channel));
+      loop.execute(() -> reset(channel));
     }
   }
 
   /// Closes an admitted connection, and records why. Thread-safe.
-  static void refuse(Channel channel, Refusals.Reason reason) {
+  public static void refuse(Channel channel, Refusals.Reason reason) {
     getAccount(channel).recordRefusal(reason);
     LingeringCloseHandler.closeNow(channel);
   }
 
+  /// Closes a client connection with a TCP reset, discarding any unsent data. Thread-safe.
+  public static void reset(Channel channel) {
+    if (!channel.eventLoop().inEventLoop()) {
+      channel.eventLoop().execute(() -> reset(channel));
+    } else if (channel.isOpen()) {
+      if (channel.config() instanceof SocketChannelConfig tcp) {
+        tcp.setSoLinger(0);
+      }
+      LingeringCloseHandler.closeNow(channel);
+    }
+  }
+
   /// Resets all open connections, and any that are admitted later.
-  void abort() {
+  public void abort() {
     isAborted = true;
-    openChannels.forEach(ClientPort::reset);
+    openChannels.forEach(ConnectionAdmitter::reset);
   }
 
   private Optional<Channel> addPending(Channel channel, PendingState state) {
@@ -139,7 +152,7 @@ final class ConnectionAdmitter {
   }
 
   /// Removes a connection from the pending set, because it has sent valid data or closed.
-  void clearPending(Channel channel) {
+  public void clearPending(Channel channel) {
     synchronized (lock) {
       PendingState state = pending.remove(channel);
       if (state != null) {
@@ -152,7 +165,7 @@ final class ConnectionAdmitter {
   }
 
   /// Returns all open connections across all protocols.
-  ChannelGroup openChannels() {
+  public ChannelGroup openChannels() {
     return openChannels;
   }
 }

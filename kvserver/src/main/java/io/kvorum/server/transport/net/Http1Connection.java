@@ -1,7 +1,7 @@
 package io.kvorum.server.transport.net;
 
 import io.kvorum.raft.peer.RequestTarget;
-import io.kvorum.server.pipeline.admission.Refusals;
+import io.kvorum.server.admission.Refusals;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 /// Messages are read on demand: one body chunk at a time, and at most one request ahead. This
 /// applies TCP backpressure to a client that pipelines requests without reading the responses,
 /// while still detecting disconnects. Confined to the connection's event loop.
-final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
+public final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
   private static final Logger LOG = LoggerFactory.getLogger(Http1Connection.class);
   private static final int MAX_LINE_BYTES = 8 << 10;
   private static final int MAX_HEADER_BYTES = 32 << 10;
@@ -55,7 +55,7 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
     this.admitter = admitter;
   }
 
-  static void addTo(
+  public static void addTo(
       ChannelPipeline pipeline,
       HttpExchange.ListenerContext listenerContext,
       ConnectionAdmitter admitter) {
@@ -78,7 +78,7 @@ final class Http1Connection extends SimpleChannelInboundHandler<HttpObject> {
   }
 
   /// Closes the connection after the current exchange, or immediately if there is none.
-  static void closeWhenDone(ChannelHandlerContext context) {
+  public static void closeWhenDone(ChannelHandlerContext context) {
     ((Http1Connection) context.handler()).closeGracefully(context);
   }
 

@@ -1,6 +1,6 @@
 package io.kvorum.server.transport.net;
 
-import io.kvorum.server.pipeline.admission.ConnectionAccount;
+import io.kvorum.server.admission.ConnectionAccount;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufHolder;
 import io.netty.channel.ChannelHandler;

@@ -1,7 +1,7 @@
 package io.kvorum.server.transport.net;
 
-import io.kvorum.server.pipeline.admission.CallAccount;
-import io.kvorum.server.pipeline.admission.Refusals;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.Refusals;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
@@ -197,7 +197,7 @@ public final class HttpBody {
   }
 
   /// Appends bytes received from the client.
-  void add(ByteBuf data, boolean isLast) {
+  public void add(ByteBuf data, boolean isLast) {
     isComplete |= isLast;
     receivedBytes += data.readableBytes();
     if (isDiscarded) {

@@ -4,11 +4,10 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
 import io.kvorum.common.Invariant;
-import io.kvorum.server.pipeline.admission.CallAccount;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.transport.net.SimpleHttpResponse.Header;
 import io.kvorum.server.transport.tls.Tls;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufInputStream;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -24,7 +23,6 @@ import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
 import java.io.IOException;
-import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -66,15 +64,15 @@ public final class HttpExchange {
   ///
   /// @param maxBodyBytes the maximum number of buffered request body bytes
   /// @param tls empty for plaintext connections
-  record ListenerContext(
+  public record ListenerContext(
       Handler handler, int maxBodyBytes, InFlightRequestTracker inFlight, Optional<Tls> tls) {
-    ListenerContext withoutTls() {
+    public ListenerContext withoutTls() {
       return new ListenerContext(handler, maxBodyBytes, inFlight, Optional.empty());
     }
   }
 
   /// The HTTP/1 connection or HTTP/2 stream that carries an exchange.
-  interface Transport {
+  public interface Transport {
     ChannelHandlerContext context();
 
     /// Writes a response head, a body chunk, or a full response. The future fails if it cannot be
@@ -129,7 +127,7 @@ public final class HttpExchange {
   private Runnable readyAction = () -> {};
   private Runnable cancelAction = () -> {};
 
-  HttpExchange(ListenerContext listenerContext, HttpRequest head, Transport transport) {
+  public HttpExchange(ListenerContext listenerContext, HttpRequest head, Transport transport) {
     this.listenerContext = listenerContext;
     this.head = head;
     this.request = RequestHead.of(head);
@@ -143,7 +141,7 @@ public final class HttpExchange {
   }
 
   /// Dispatches the exchange to its handler, unless the request is malformed.
-  void start() {
+  public void start() {
     if (request.equals(RequestHead.MALFORMED)) {
       reject(BAD_REQUEST);
     } else if (!account.tryCharge(0)) {
@@ -410,14 +408,12 @@ public final class HttpExchange {
     }
   }
 
-  /// Copies bytes into a direct buffer charged to the connection, where they stay until the client
-  /// reads them. Closing the returned stream releases the buffer. Thread-safe.
+  /// Returns a direct buffer that is charged to the connection until it is released. Thread-safe.
   ///
   /// @throws IOException if direct memory is exhausted
-  public InputStream copyToDirectBuffer(byte[] bytes, int offset, int length) throws IOException {
+  public ByteBuf allocate(int length) throws IOException {
     try {
-      ByteBuf copy = transport.context().alloc().directBuffer(length);
-      return new ByteBufInputStream(copy.writeBytes(bytes, offset, length), true);
+      return transport.context().alloc().directBuffer(length);
     } catch (OutOfMemoryError e) {
       throw new IOException("network memory is exhausted", e);
     }
@@ -446,7 +442,7 @@ public final class HttpExchange {
   }
 
   /// Releases the exchange after it completes or its connection or stream closes.
-  void onClosed() {
+  public void onClosed() {
     account.finish();
     body.discard();
     body.releaseReservation();

@@ -4,24 +4,24 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
-import io.kvorum.server.pipeline.api.RpcTable;
+import io.kvorum.server.rpc.RpcTable;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /// Counts the in-flight requests that graceful shutdown waits for: HTTP requests and single-request
 /// gRPC calls. Long-lived calls are excluded (watches, keep-alives, health watches, lock waiters
 /// and election observers), because clients resume them on another member.
-final class InFlightRequestTracker extends ServerStreamTracer.Factory {
+public final class InFlightRequestTracker extends ServerStreamTracer.Factory {
 
   private final AtomicInteger requests = new AtomicInteger();
   private volatile RpcTable rpcs = RpcTable.SERVER;
 
   /// Sets the table of the services that are being attached.
-  void setRpcs(RpcTable table) {
+  public void setRpcs(RpcTable table) {
     rpcs = table;
   }
 
   /// Returns the number of in-flight requests.
-  int count() {
+  public int count() {
     return requests.get();
   }
 

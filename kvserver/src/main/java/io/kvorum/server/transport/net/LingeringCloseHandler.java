@@ -18,7 +18,7 @@ import java.util.concurrent.ScheduledFuture;
 /// kernel would reset the connection. The client's next write would fail, and it would lose any
 /// responses that it had not yet read. This handler is first in the pipeline and is confined to the
 /// connection's event loop.
-final class LingeringCloseHandler extends ChannelDuplexHandler {
+public final class LingeringCloseHandler extends ChannelDuplexHandler {
   /// Long enough for a few intercontinental round trips.
   private static final long LINGER_MILLIS = 500;
 
@@ -27,7 +27,7 @@ final class LingeringCloseHandler extends ChannelDuplexHandler {
   /// Closes a connection immediately, without waiting for the client. `Channel#close` would start
   /// at the tail of the pipeline, where grpc-java first notifies the client and waits for its
   /// reply.
-  static void closeNow(Channel channel) {
+  public static void closeNow(Channel channel) {
     if (channel.eventLoop().inEventLoop()) {
       if (channel.isOpen()) {
         var unused = channel.pipeline().firstContext().close();
@@ -38,7 +38,7 @@ final class LingeringCloseHandler extends ChannelDuplexHandler {
   }
 
   /// Begins to close a connection without waiting for grpc-java. Thread-safe.
-  static void linger(Channel channel) {
+  public static void linger(Channel channel) {
     LingeringCloseHandler handler = channel.pipeline().get(LingeringCloseHandler.class);
     if (!channel.eventLoop().inEventLoop()) {
       channel.eventLoop().execute(() -> linger(channel));

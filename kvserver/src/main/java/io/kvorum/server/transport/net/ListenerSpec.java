@@ -6,8 +6,8 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServerStreamTracer;
 import io.kvorum.raft.peer.TcpChannels;
 import io.kvorum.replica.membership.ListenUrl;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.pipeline.api.RpcTable;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.rpc.RpcTable;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.unix.DomainSocketAddress;
 import java.io.IOException;
@@ -99,7 +99,7 @@ public record ListenerSpec(ListenUrl url, GrpcServices grpc, HttpExchange.Handle
 
   /// Returns whether `other` exposes the same services at the same address and differs only in its
   /// use of TLS.
-  boolean sharesSocketWith(ListenerSpec other) {
+  public boolean sharesSocketWith(ListenerSpec other) {
     return url.scheme().usesTls() != other.url.scheme().usesTls()
         && url.scheme().isUnixSocket() == other.url.scheme().isUnixSocket()
         && url.address().equals(other.url.address())
@@ -109,7 +109,7 @@ public record ListenerSpec(ListenUrl url, GrpcServices grpc, HttpExchange.Handle
 
   /// Returns the address to bind, first removing any stale Unix socket file that would make the
   /// bind fail.
-  SocketAddress address() throws IOException {
+  public SocketAddress address() throws IOException {
     if (url.scheme().isUnixSocket()) {
       return unixSocketAddress();
     }

@@ -2,7 +2,7 @@ package io.kvorum.server.transport.net;
 
 import io.kvorum.common.Invariant;
 import io.kvorum.common.Threads;
-import io.kvorum.server.pipeline.admission.FairExecutor;
+import io.kvorum.server.admission.FairExecutor;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandlerFactory;
@@ -85,15 +85,15 @@ public final class NettyEventLoops implements EventLoops, AutoCloseable {
   }
 
   /// Waits, for a few seconds at most, until each loop has run the tasks that are queued now.
-  void awaitQueuedTasks() {
+  public void awaitQueuedTasks() {
     loops.forEach(loop -> loop.submit(() -> {}).awaitUninterruptibly(2, TimeUnit.SECONDS));
   }
 
-  EventLoopGroup group() {
+  public EventLoopGroup group() {
     return group;
   }
 
-  FairExecutor handshakeExecutor() {
+  public FairExecutor handshakeExecutor() {
     return handshakeExecutor;
   }
 

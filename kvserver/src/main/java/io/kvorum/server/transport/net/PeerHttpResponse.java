@@ -2,7 +2,7 @@ package io.kvorum.server.transport.net;
 
 import io.kvorum.common.Threads;
 import io.kvorum.raft.peer.PeerAddress;
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.transport.tls.Tls;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;

@@ -1,15 +1,15 @@
 package io.kvorum.server.transport.net;
 
-import static io.kvorum.server.member.config.Settings.GRPC_KEEPALIVE_INTERVAL;
-import static io.kvorum.server.member.config.Settings.GRPC_KEEPALIVE_MIN_TIME;
-import static io.kvorum.server.member.config.Settings.GRPC_KEEPALIVE_TIMEOUT;
-import static io.kvorum.server.member.config.Settings.MAX_CONCURRENT_STREAMS;
-import static io.kvorum.server.member.config.Settings.MAX_CONNECTIONS;
-import static io.kvorum.server.member.config.Settings.SOCKET_REUSE_PORT;
+import static io.kvorum.server.config.Settings.GRPC_KEEPALIVE_INTERVAL;
+import static io.kvorum.server.config.Settings.GRPC_KEEPALIVE_MIN_TIME;
+import static io.kvorum.server.config.Settings.GRPC_KEEPALIVE_TIMEOUT;
+import static io.kvorum.server.config.Settings.MAX_CONCURRENT_STREAMS;
+import static io.kvorum.server.config.Settings.MAX_CONNECTIONS;
+import static io.kvorum.server.config.Settings.SOCKET_REUSE_PORT;
 import static io.netty.handler.codec.http2.Http2Headers.PseudoHeaderName.hasPseudoHeaderFormat;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.config.MemberConfig;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
@@ -19,7 +19,8 @@ import java.util.Map;
 ///
 /// @param maxConnections the maximum number of open connections, including the reserve for probes
 ///   and operators
-/// @param memoryBytes the memory shared by all clients (decision 13)
+/// @param memoryBytes the limit of client memory (decision 13)
+/// @param responseBytes the limit of what responses can reserve
 /// @param maxStreamsPerConnection the maximum number of concurrent HTTP/2 streams per connection
 /// @param maxMessageBytes the maximum inbound gRPC message size
 /// @param prefaceTimeout the deadline for a connection's first complete request head or SETTINGS
@@ -28,6 +29,7 @@ import java.util.Map;
 public record PortLimits(
     int maxConnections,
     long memoryBytes,
+    long responseBytes,
     int maxStreamsPerConnection,
     int maxMessageBytes,
     KeepAlive keepAlive,
@@ -41,37 +43,37 @@ public record PortLimits(
 
   /// The maximum number of connections that have not sent valid data. Each costs about 20 KiB, and
   /// real clients send data as soon as they connect. Beyond this limit, an old one is closed.
-  static final int MAX_PENDING_CONNECTIONS = 1_024;
+  public static final int MAX_PENDING_CONNECTIONS = 1_024;
 
   /// The size of the kernel's accept queue.
-  static final int ACCEPT_BACKLOG = 4_096;
+  public static final int ACCEPT_BACKLOG = 4_096;
 
   /// The maximum size of a request's headers. A JWT takes a few KiB.
-  static final int MAX_HEADER_BYTES = 64 << 10;
+  public static final int MAX_HEADER_BYTES = 64 << 10;
 
   /// The HTTP/2 flow-control window of a stream, as in grpc-go. This much of every request can
   /// arrive before the member has agreed to it, so a larger one would let fewer uploads wait. A
   /// longer request gets all of its credit at once ([RequestReservation]).
-  static final int STREAM_WINDOW_BYTES = 64 << 10;
+  public static final int STREAM_WINDOW_BYTES = 64 << 10;
 
   /// How much a socket accepts beyond what TCP has sent. By default, the kernel buffers megabytes
   /// for a client that is not reading, outside of any budget, and hides the progress of a slow one.
   /// This does not limit the data in flight on a long link.
-  static final long MAX_UNSENT_BYTES = 128 << 10;
+  public static final long MAX_UNSENT_BYTES = 128 << 10;
 
   /// The maximum number of stream resets per connection in [#RESET_WINDOW_SECONDS]. Far above the
   /// rate of a client that cancels every call, and far below that of a rapid reset attack.
-  static final int MAX_RESETS = 20_000;
+  public static final int MAX_RESETS = 20_000;
 
-  static final int RESET_WINDOW_SECONDS = 10;
+  public static final int RESET_WINDOW_SECONDS = 10;
 
   /// The maximum number of frames per connection in [#RESET_WINDOW_SECONDS] that make Netty visit
   /// every open stream: `GOAWAY`, and `SETTINGS` with a new window. A client that tunes its window
   /// continuously sends at most ten per second.
-  static final int MAX_ALL_STREAMS_FRAMES = 200;
+  public static final int MAX_ALL_STREAMS_FRAMES = 200;
 
   /// With up to this many open streams, such frames are cheap, and are not counted.
-  static final int FEW_STREAMS = 100;
+  public static final int FEW_STREAMS = 100;
 
   /// The fewest file descriptors reserved for the WAL, the database and peer connections. The
   /// database keeps all its files open, so a third of a higher limit is reserved.
@@ -101,6 +103,7 @@ public record PortLimits(
     return new PortLimits(
         config.get(MAX_CONNECTIONS) == 0 ? capacity : config.get(MAX_CONNECTIONS),
         config.clientMemoryBytes(heapBytes),
+        config.responseMemoryBytes(heapBytes),
         config.get(MAX_CONCURRENT_STREAMS),
         config.requestSizes().maxReceivedBytes(),
         new KeepAlive(
@@ -119,7 +122,7 @@ public record PortLimits(
 
   /// Estimates the heap used by an open request with these headers, which are held both raw and
   /// parsed.
-  static long requestHeapBytes(
+  public static long requestHeapBytes(
       Iterable<? extends Map.Entry<? extends CharSequence, ? extends CharSequence>> headers) {
     long bytes = CALL_HEAP_BYTES;
     for (var header : headers) {
@@ -130,7 +133,7 @@ public record PortLimits(
     return bytes;
   }
 
-  static int maxConnectionsForFileLimit(long openFileLimit) throws IOException {
+  public static int maxConnectionsForFileLimit(long openFileLimit) throws IOException {
     if (openFileLimit <= RESERVED_FILE_DESCRIPTORS) {
       throw new IOException(
           "file descriptor limit of %d is too low, and should be set higher than %d"

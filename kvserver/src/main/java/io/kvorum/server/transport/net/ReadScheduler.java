@@ -1,9 +1,9 @@
 package io.kvorum.server.transport.net;
 
-import io.kvorum.server.pipeline.admission.CallAccount;
-import io.kvorum.server.pipeline.admission.ConnectionAccount;
-import io.kvorum.server.pipeline.admission.ConnectionAccount.ClientId;
-import io.kvorum.server.pipeline.admission.FairQueue;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.ConnectionAccount;
+import io.kvorum.server.admission.ConnectionAccount.ClientId;
+import io.kvorum.server.admission.FairQueue;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
@@ -30,7 +30,7 @@ import java.util.function.LongSupplier;
 /// queue, or it would escape the accounting.
 ///
 /// Confined to the event loop.
-final class ReadScheduler {
+public final class ReadScheduler {
   private static final AttributeKey<Reader> READER = AttributeKey.valueOf("reader");
   private static final long QUANTUM_NANOS = 1_000_000;
 
@@ -63,13 +63,13 @@ final class ReadScheduler {
 
   /// Returns how many of a connection's reads have left its socket empty. While this does not
   /// change, the event loop is behind the client. Must be called on the channel's event loop.
-  static long drainCount(Channel channel) {
+  public static long drainCount(Channel channel) {
     return channel.attr(READER).get().drainCount;
   }
 
   /// Runs a task of a call in its connection's next turn, unless the connection has been closed.
   /// Must be called on the channel's event loop.
-  static void defer(Channel channel, CallAccount call, Runnable task) {
+  public static void defer(Channel channel, CallAccount call, Runnable task) {
     Reader reader = channel.pipeline().get(Reader.class);
     if (reader != null) {
       reader.defer(call, task);

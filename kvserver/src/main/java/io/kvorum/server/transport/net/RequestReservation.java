@@ -1,8 +1,8 @@
 package io.kvorum.server.transport.net;
 
-import io.kvorum.server.pipeline.admission.CallAccount;
-import io.kvorum.server.pipeline.admission.MemoryBudget;
-import io.kvorum.server.pipeline.admission.MemoryBudget.Size;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.Purpose;
+import io.kvorum.server.admission.Reservation;
 import java.util.concurrent.Executor;
 
 /// The memory for one large request (decision 13).
@@ -13,26 +13,25 @@ import java.util.concurrent.Executor;
 /// that window has arrived. Merely announcing a request therefore reserves nothing.
 ///
 /// Confined to the connection's event loop.
-final class RequestReservation {
-  private final MemoryBudget.Reservation reservation;
+public final class RequestReservation {
+  private final Reservation reservation;
   private boolean isGranted;
   private boolean isReleased;
 
   /// @param onGranted resumes the upload
   /// @param onPreempted must reject the request, unless it is complete
-  RequestReservation(
+  public RequestReservation(
       CallAccount call, long bytes, Executor loop, Runnable onGranted, Runnable onPreempted) {
-    MemoryBudget budget = call.connection().requestBudget();
     this.reservation =
-        budget.reserve(
-            call,
-            Size.ofHeap(bytes).atMost(budget.limit()),
+        call.reserve(
+            Purpose.REQUEST,
+            bytes,
             () -> loop.execute(() -> grant(onGranted)),
             () -> loop.execute(() -> runUnlessReleased(onPreempted)));
   }
 
   /// Returns whether a request of this length needs a reservation.
-  static boolean isLarge(long length) {
+  public static boolean isLarge(long length) {
     return length > PortLimits.STREAM_WINDOW_BYTES;
   }
 
@@ -47,11 +46,11 @@ final class RequestReservation {
     }
   }
 
-  boolean isGranted() {
+  public boolean isGranted() {
     return isGranted;
   }
 
-  void release() {
+  public void release() {
     isReleased = true;
     reservation.release();
   }

@@ -10,12 +10,13 @@ import io.kvorum.raft.peer.PeerPort;
 import io.kvorum.raft.peer.PeerTransport;
 import io.kvorum.raft.peer.StartupPeerServer;
 import io.kvorum.raft.peer.TcpChannels;
+import io.kvorum.replica.data.AdoptionRecord;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.proto.peer.ServerStatus;
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.config.Settings;
-import io.kvorum.server.member.lifecycle.ServerState;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.Settings;
+import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.transport.tls.PeerTls;
 import io.kvorum.server.transport.tls.Tls;
 import java.io.IOException;
@@ -36,8 +37,9 @@ import org.jspecify.annotations.Nullable;
 /// A server's peer port and its TLS. They are opened once, and serve a waiting, running or
 /// repairing member in turn.
 ///
-/// The port is bound when it is first needed. By then the data directory is locked, and the server
-/// has checked that no other process responds at its peer URLs. Not thread-safe.
+/// The port is bound when it is first needed. By then the data directory is locked. If binding
+/// could take the port from another process, the server has also checked that none responds at its
+/// peer URLs. Not thread-safe.
 public final class PeerEndpoint implements AutoCloseable {
   private final MemberConfig config;
   private final PeerTransport.ChannelHook hook;
@@ -75,6 +77,28 @@ public final class PeerEndpoint implements AutoCloseable {
   public StartupPeerServer serveOnly(Function<String, Optional<String>> httpEndpoints)
       throws IOException {
     return new StartupPeerServer(port(), tls, withStatus(httpEndpoints, Map.of()));
+  }
+
+  /// Tells the peers what this member is doing while it opens its data and replays its log, until
+  /// the result is closed. Peers that are still switching from etcd get its adoption record,
+  /// because they would otherwise take it for etcd.
+  ///
+  /// Returns empty unless the port is certain to be free: the server has yet to check whether its
+  /// data directory is a copy of a running member's.
+  public Optional<StartupPeerServer> tryServeStatus() {
+    boolean couldTakeOver =
+        config.get(Settings.SOCKET_REUSE_PORT)
+            || config.listeners().peerUrls().stream().anyMatch(url -> url.scheme().isUnixSocket());
+    if (couldTakeOver) {
+      return Optional.empty();
+    }
+    try {
+      Optional<String> adoption = AdoptionRecord.stored(config.identity().dataDirectory());
+      return Optional.of(
+          serveOnly(path -> path.equals(AdoptionRecord.PATH) ? adoption : Optional.empty()));
+    } catch (IOException e) {
+      return Optional.empty(); // it recurs, and is reported, when the member connects to its peers
+    }
   }
 
   /// Adds the [StatusEndpoint] to `httpEndpoints`. The result is thread-safe if the arguments are.

@@ -1,6 +1,6 @@
 package io.kvorum.server.transport.peer;
 
-import static io.kvorum.server.member.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.config.Settings.ETCD_VERSION;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.raft.EntryId;
@@ -31,7 +31,7 @@ import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.replica.proto.peer.ServerStatus;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.state.ClusterState;
-import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.config.MemberConfig;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -3,7 +3,7 @@ package io.kvorum.server.transport.peer;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.proto.peer.ServerStatus;
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.transport.net.PeerHttpResponse;
 import java.time.Duration;
 import java.util.Base64;

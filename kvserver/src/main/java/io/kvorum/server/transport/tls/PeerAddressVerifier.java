@@ -1,7 +1,7 @@
 package io.kvorum.server.transport.tls;
 
 import io.kvorum.client.core.DnsResolver;
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;

@@ -3,7 +3,7 @@ package io.kvorum.server.transport.tls;
 import io.kvorum.common.Threads;
 import io.kvorum.raft.peer.PeerAddress;
 import io.kvorum.raft.peer.PeerTlsProvider;
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -1,6 +1,6 @@
 package io.kvorum.server.transport.tls;
 
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.netty.handler.ssl.OpenSslCertificateException;
 import io.netty.handler.ssl.ResumableX509ExtendedTrustManager;
 import java.math.BigInteger;

@@ -3,7 +3,7 @@ package io.kvorum.server.transport.tls;
 import io.kvorum.client.core.tls.Der;
 import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;

@@ -3,7 +3,7 @@ package io.kvorum.server.transport.tls;
 import com.google.protobuf.ByteString;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.Threads;
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.transport.tls.PolicyTrustManager.TlsRole;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;

@@ -3,7 +3,7 @@ package io.kvorum.server.health.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.replica.maintenance.AutomaticActions;
-import io.kvorum.server.member.lifecycle.ServerState;
+import io.kvorum.server.lifecycle.ServerState;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;

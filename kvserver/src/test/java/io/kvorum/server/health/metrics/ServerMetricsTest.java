@@ -34,7 +34,7 @@ import io.kvorum.replica.proto.command.LeaseExpiry;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
-import io.kvorum.server.member.lifecycle.ServerState;
+import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.pipeline.CallRecorder;
 import java.util.List;
 import java.util.Set;
@@ -85,7 +85,8 @@ class ServerMetricsTest {
     assertSample(
         "etcd_server_apply_duration_seconds_count{op=\"Put\",success=\"false\",version=\"v3\"} 1");
     assertSample(
-        "etcd_server_apply_duration_seconds_bucket{op=\"Put\",success=\"false\",version=\"v3\",le=\"1.0E-4\"} 1");
+        "etcd_server_apply_duration_seconds_bucket{op=\"Put\",success=\"false\",version=\"v3\",le=\"1.0E-4\"}"
+            + " 1");
   }
 
   @Test
@@ -255,9 +256,11 @@ class ServerMetricsTest {
 
     assertSample("etcd_server_proposals_failed_total 1");
     assertSample(
-        "etcd_server_request_duration_seconds_bucket{success=\"true\",type=\"Put\",le=\"0.002\"} 0");
+        "etcd_server_request_duration_seconds_bucket{success=\"true\",type=\"Put\",le=\"0.002\"}"
+            + " 0");
     assertSample(
-        "etcd_server_request_duration_seconds_bucket{success=\"true\",type=\"Put\",le=\"0.004\"} 1");
+        "etcd_server_request_duration_seconds_bucket{success=\"true\",type=\"Put\",le=\"0.004\"}"
+            + " 1");
     assertSample("etcd_server_request_duration_seconds_count{success=\"false\",type=\"Txn\"} 1");
   }
 
@@ -326,7 +329,8 @@ class ServerMetricsTest {
     assertThat(metrics.scrape()).doesNotContain("grpc_server_handling_seconds");
     assertThat(extensive.scrape().lines())
         .contains(
-            "grpc_server_handling_seconds_bucket{grpc_method=\"Range\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\",le=\"0.005\"} 1");
+            "grpc_server_handling_seconds_bucket{grpc_method=\"Range\",grpc_service=\"etcdserverpb.KV\",grpc_type=\"unary\",le=\"0.005\"}"
+                + " 1");
     assertSample("etcd_server_range_duration_seconds_count{success=\"true\"} 1");
     assertSample("etcd_server_range_duration_seconds_bucket{success=\"false\",le=\"4.0E-4\"} 1");
     assertSample("etcd_mvcc_hash_duration_seconds_count 0");

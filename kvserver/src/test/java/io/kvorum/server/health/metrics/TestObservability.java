@@ -1,7 +1,7 @@
 package io.kvorum.server.health.metrics;
 
-import io.kvorum.server.member.config.MemberConfig;
-import io.kvorum.server.member.config.SettingValues;
+import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.SettingValues;
 import java.util.function.UnaryOperator;
 
 /// Configurations for tests of metrics.

@@ -7,7 +7,7 @@ import io.kvorum.client.core.SrvRecord;
 import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.server.EmbeddedMember;
 import io.kvorum.server.KvorumServer;
-import io.kvorum.server.member.config.MemberConfig;
+import io.kvorum.server.config.MemberConfig;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;

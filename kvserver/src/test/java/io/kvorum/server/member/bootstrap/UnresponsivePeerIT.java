@@ -10,7 +10,7 @@ import ch.qos.logback.core.AppenderBase;
 import io.kvorum.server.EmbeddedMember;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.TlsFlags;
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

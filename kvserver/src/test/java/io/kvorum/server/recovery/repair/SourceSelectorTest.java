@@ -38,12 +38,12 @@ class SourceSelectorTest {
   }
 
   @Test
-  void source_neverFinishes_isAbandoned() {
+  void source_worksForHours_isKept() {
     selector.onProgress(0);
 
-    selector.onProgress(second(3600));
+    selector.onProgress(second(36_000));
 
-    assertThat(selector.source(second(3601))).hasValue(SECOND);
+    assertThat(selector.source(second(36_001))).hasValue(FIRST);
   }
 
   @Test

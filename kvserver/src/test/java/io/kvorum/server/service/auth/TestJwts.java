@@ -1,7 +1,7 @@
 package io.kvorum.server.service.auth;
 
 import io.kvorum.replica.command.Principal;
-import io.kvorum.server.member.config.MemberConfig.TokenKind;
+import io.kvorum.server.config.TokenKind;
 import java.io.IOException;
 
 /// Issues JWTs without a running member.

@@ -16,22 +16,27 @@ import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
+import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.replica.kv.TxnRequests;
+import io.kvorum.server.admission.Purpose;
+import io.kvorum.server.admission.Reservation;
 import io.kvorum.server.pipeline.ApiServerFixture;
 import io.kvorum.server.pipeline.Calls;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests unary responses that consume much of the read budget. The fixture's transport cannot send
-/// them in pieces, so they wait for memory, as sorted ones always do. See also `SlowClientsIT`.
+/// Tests unary responses that consume much of the read budget. See also `SlowClientsIT`.
 class LargeRangeIT {
   private static final int VALUE_BYTES = 64 << 10;
   private static final int KEYS = 128;
@@ -39,6 +44,10 @@ class LargeRangeIT {
   private static final long BUDGET_BYTES = 5 * RESPONSE_BYTES / 2;
   private static final RangeRequest ALL =
       RangeRequest.newBuilder().setKey(TxnRequests.ZERO).setRangeEnd(TxnRequests.ZERO).build();
+
+  /// Has to keep all of its values on the heap.
+  private static final RangeRequest BY_VALUE =
+      ALL.toBuilder().setSortTarget(SortTarget.VALUE).build();
 
   @TempDir Path directory;
   private ApiServerFixture fixture;
@@ -56,14 +65,15 @@ class LargeRangeIT {
 
   @AfterEach
   void stop() {
-    fixture.awaitRangeThreads();
-    int leakedBuffers = fixture.kv.buffers.inUseCount();
-    fixture.close();
-    assertThat(leakedBuffers).as("buffers held by completed calls").isZero();
+    try {
+      awaitNothingReserved();
+    } finally {
+      fixture.close();
+    }
   }
 
   @Test
-  void tenConcurrentResponses_budgetForFew_queueAndStayWithinBudget() throws Exception {
+  void tenConcurrentResponses_budgetForFew_stayWithinBudget() throws Exception {
     List<Future<RangeResponse>> responses = new ArrayList<>();
     List<ManagedChannel> channels = new ArrayList<>();
     for (int i = 0; i < 10; i++) {
@@ -75,7 +85,7 @@ class LargeRangeIT {
     long peakReserved = 0;
     for (Future<RangeResponse> response : responses) {
       while (!response.isDone()) {
-        peakReserved = Math.max(peakReserved, fixture.budget.used().bytes());
+        peakReserved = Math.max(peakReserved, fixture.reservedBytes());
         Thread.onSpinWait();
       }
       assertThat(response.get().getKvsCount()).isEqualTo(KEYS);
@@ -84,7 +94,7 @@ class LargeRangeIT {
     }
     channels.forEach(ManagedChannel::shutdownNow);
 
-    assertThat(peakReserved).isBetween(RESPONSE_BYTES, BUDGET_BYTES);
+    assertThat(peakReserved).isBetween(1L, BUDGET_BYTES);
     assertThat(responses.getFirst().get()).isEqualTo(responses.getLast().get());
   }
 
@@ -128,23 +138,31 @@ class LargeRangeIT {
     assertThat(response.getResponses(0)).isEqualTo(response.getResponses(2));
   }
 
-  /// Only responses in key order can be sent in slices. Any other order requires all key-values in
-  /// memory.
   @Test
-  void sortedResponseExceedingBudget_requested_isRejected() {
-    RequestOp all = RequestOp.newBuilder().setRequestRange(ALL).build();
-    RequestOp sorted =
-        RequestOp.newBuilder()
-            .setRequestRange(ALL.toBuilder().setSortTarget(SortTarget.VALUE))
-            .build();
-    TxnRequest both =
-        TxnRequest.newBuilder().addSuccess(all).addSuccess(all).addSuccess(sorted).build();
+  void sortedResponsesExceedingBudget_requested_areSentWithoutHoldingTheirValues() {
+    RangeRequest newestFirst =
+        ALL.toBuilder().setSortTarget(SortTarget.MOD).setSortOrder(SortOrder.DESCEND).build();
+    TxnRequest.Builder thrice = TxnRequest.newBuilder();
+    IntStream.range(0, 3).forEach(_ -> thrice.addSuccessBuilder().setRequestRange(newestFirst));
 
-    Status status = Calls.failureOf(() -> KVGrpc.newBlockingStub(fixture.channel()).txn(both));
+    TxnResponse response = KVGrpc.newBlockingStub(fixture.channel()).txn(thrice.build());
+
+    List<KeyValue> expected = ExpectedResponses.expected(fixture, newestFirst).getKvsList();
+    assertThat(response.getResponsesList())
+        .map(it -> it.getResponseRange().getKvsList().equals(expected))
+        .containsExactly(true, true, true);
+  }
+
+  @Test
+  void valuesToSortByExceedBudget_requested_isRejected() {
+    TxnRequest.Builder thrice = TxnRequest.newBuilder();
+    IntStream.range(0, 3).forEach(_ -> thrice.addSuccessBuilder().setRequestRange(BY_VALUE));
+
+    Status status =
+        Calls.failureOf(() -> KVGrpc.newBlockingStub(fixture.channel()).txn(thrice.build()));
 
     assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     assertThat(status.getDescription()).contains("exceeds the read budget of " + BUDGET_BYTES);
-    assertThat(fixture.budget.used().bytes()).isZero();
   }
 
   @Test
@@ -152,45 +170,59 @@ class LargeRangeIT {
     StalledCall first = new StalledCall(fixture.newChannel());
     awaitReserved(RESPONSE_BYTES);
     Future<RangeResponse> waiting =
-        Calls.start(() -> KVGrpc.newBlockingStub(fixture.channel()).range(ALL));
+        Calls.start(() -> KVGrpc.newBlockingStub(fixture.channel()).range(BY_VALUE));
     awaitWaiting(1);
 
     first.call.cancel("no longer wanted", null);
 
     assertThat(waiting.get(20, TimeUnit.SECONDS).getKvsCount()).isEqualTo(KEYS);
-    awaitNothingReserved();
     first.channel.shutdownNow();
   }
 
   @Test
-  void responseWaitingForMemory_holdsNoBuffers() throws Exception {
-    StalledCall first = new StalledCall(fixture.newChannel());
-    awaitReserved(RESPONSE_BYTES);
-    // Only inline values are buffered. These replace the large ones, and exceed the free budget.
-    for (int i = 0; i < 5_000; i++) {
-      fixture.put("key-%03d".formatted(i), ByteString.copyFrom(new byte[2_000]));
-    }
-    StalledCall waiting = new StalledCall(fixture.newChannel());
+  void responseWaitingForMemory_canceled_releasesItsSnapshot() {
+    Reservation all = fixture.reserveAll();
+    StalledCall waiting = new StalledCall(fixture.channel());
     awaitWaiting(1);
-    assertThat(fixture.kv.buffers.inUseCount()).isZero();
 
     waiting.call.cancel("no longer wanted", null);
 
     awaitWaiting(0);
-    List.of(first, waiting).forEach(stalled -> stalled.channel.shutdownNow());
-    awaitNothingReserved();
+    Calls.await(() -> fixture.store.openReadCount() == 0);
+    all.release();
+  }
+
+  /// A range that is too large for the event loop, and then for the pool of small reads.
+  @Test
+  void largeRange_storeChangesBeforeItReachesTheBulkPool_keepsItsFirstSnapshot() {
+    RangeResponse expected = ExpectedResponses.expected(fixture, ALL);
+    CountDownLatch hasArrived = new CountDownLatch(1);
+    CountDownLatch hasChanged = new CountDownLatch(1);
+    fixture.beforeBulkReads =
+        () -> {
+          hasArrived.countDown();
+          ApiServerFixture.await(hasChanged);
+        };
+
+    var response =
+        CompletableFuture.supplyAsync(() -> KVGrpc.newBlockingStub(fixture.channel()).range(ALL));
+    ApiServerFixture.await(hasArrived);
+    fixture.put("key-100", "changed");
+    hasChanged.countDown();
+
+    assertThat(response.join().equals(expected)).isTrue();
   }
 
   private void awaitReserved(long bytes) {
-    Calls.await(() -> fixture.budget.used().bytes() >= bytes);
+    Calls.await(() -> fixture.reservedBytes() >= bytes);
   }
 
   private void awaitNothingReserved() {
-    Calls.await(() -> fixture.budget.used().bytes() == 0);
+    Calls.await(() -> fixture.reservedBytes() == 0);
   }
 
   private void awaitWaiting(int count) {
-    Calls.await(() -> fixture.budget.waitingCount() == count);
+    Calls.await(() -> fixture.ledger().waitingCount(Purpose.RESPONSE) == count);
   }
 
   /// A call whose client never reads the response from the connection.
@@ -202,7 +234,7 @@ class LargeRangeIT {
       this.channel = channel;
       this.call = channel.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
       call.start(new ClientCall.Listener<>() {}, new Metadata());
-      call.sendMessage(ALL);
+      call.sendMessage(BY_VALUE);
       call.halfClose();
     }
   }

@@ -10,7 +10,10 @@ import io.kvorum.proto.etcd.RangeRequest.SortOrder;
 import io.kvorum.proto.etcd.RangeRequest.SortTarget;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.RangeStreamResponse;
+import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.replica.kv.TxnRequests;
+import io.kvorum.server.admission.Reservation;
 import io.kvorum.server.pipeline.ApiServerFixture;
 import io.kvorum.server.pipeline.Calls;
 import java.nio.file.Path;
@@ -18,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -61,31 +65,64 @@ class RangeResponseConsistencyIT {
 
   @Test
   void randomRanges_served_matchStore() {
-    assertRandomRanges();
-
-    fixture.awaitRangeThreads();
-    assertThat(fixture.kv.buffers.inUseCount()).isZero();
+    assertRandomRanges(SortOrder.values(), SortTarget.values());
+    assertHoldsNothing();
   }
 
+  /// No range fits into its first piece, and the others end anywhere.
   @Test
-  void randomRanges_servedWithoutBuffers_matchStore() {
-    for (int i = 0; i < ReadBufferPool.MAX_BUFFERS; i++) {
-      assertThat(fixture.kv.buffers.tryAcquire()).isPresent();
-    }
+  void randomRanges_servedWithoutSpareMemory_matchStore() {
+    Reservation all = fixture.reserveAll();
 
-    assertRandomRanges();
+    assertRandomRanges(new SortOrder[] {SortOrder.NONE}, new SortTarget[] {SortTarget.KEY});
+
+    all.release();
+    assertHoldsNothing();
   }
 
-  private void assertRandomRanges() {
+  /// The first piece ends within a range, and values are left out of a sort.
+  @Test
+  void randomRangesAndTransactions_servedWithLittleMemory_matchStore() throws Exception {
+    fixture.close();
+    fixture = new ApiServerFixture(directory.resolve("db"), 1_200_000);
+    kv = KVGrpc.newBlockingStub(fixture.channel());
+    SortTarget[] targets = {SortTarget.KEY, SortTarget.MOD, SortTarget.VERSION};
+
+    assertRandomRanges(SortOrder.values(), targets);
+    for (int round = 0; round < ROUNDS / 3; round++) {
+      List<RangeRequest> ranges =
+          Stream.generate(() -> request(SortOrder.values(), targets).build()).limit(4).toList();
+      TxnRequest.Builder txn = TxnRequest.newBuilder();
+      ranges.forEach(range -> txn.addSuccessBuilder().setRequestRange(range));
+      TxnRequest.Builder nested = TxnRequest.newBuilder();
+      nested.addSuccessBuilder().setRequestTxn(txn);
+
+      TxnResponse response = kv.txn(nested.build()).getResponses(0).getResponseTxn();
+
+      for (int i = 0; i < ranges.size(); i++) {
+        RangeResponse expected = ExpectedResponses.expected(fixture, ranges.get(i));
+        var actual = response.getResponses(i).getResponseRange().toBuilder();
+        assertThat(actual.setHeader(expected.getHeader()).build().equals(expected))
+            .as("round %d: %s", round, ranges)
+            .isTrue();
+      }
+    }
+    assertHoldsNothing();
+  }
+
+  /// The server releases its memory after it has sent the response, so the client can be first.
+  private void assertHoldsNothing() {
+    Calls.await(() -> fixture.reservedBytes() == 0 && fixture.store.openReadCount() == 0);
+  }
+
+  private void assertRandomRanges(SortOrder[] orders, SortTarget[] targets) {
     for (int round = 0; round < ROUNDS; round++) {
-      RangeRequest request = request(SortOrder.values(), SortTarget.values()).build();
+      RangeRequest request = request(orders, targets).build();
 
       assertThat(kv.range(request).equals(ExpectedResponses.expected(fixture, request)))
           .as("round %d: %s", round, request)
           .isTrue();
     }
-    // The server releases a reservation after it has sent the response, so the client can be first.
-    Calls.await(() -> fixture.budget.used().bytes() == 0);
   }
 
   /// Case 73.

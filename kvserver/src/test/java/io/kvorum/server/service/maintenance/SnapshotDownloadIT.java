@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
@@ -92,6 +93,7 @@ class SnapshotDownloadIT {
     MaintenanceGrpc.newBlockingStub(fixture.channel())
         .snapshot(SnapshotRequest.getDefaultInstance())
         .forEachRemaining(messages::add);
+    messages.removeIf(message -> message.getBlob().isEmpty()); // heartbeats
     return messages;
   }
 
@@ -105,7 +107,7 @@ class SnapshotDownloadIT {
     assertThat(rest).isGreaterThan(24 << 20).matches(size -> size % 512 == 0);
     for (SnapshotResponse message : messages) {
       rest -= message.getBlob().size();
-      assertThat(message.getBlob().size()).isBetween(1, 32 << 10);
+      assertThat(message.getBlob().size()).isLessThanOrEqualTo(32 << 10);
       assertThat(message.getRemainingBytes()).isEqualTo(rest);
       sha256.update(message.getBlob().toByteArray());
     }
@@ -126,6 +128,28 @@ class SnapshotDownloadIT {
     one.call.cancel("enough", null);
 
     assertThat(three.first.join().getBlob()).isNotEmpty();
+  }
+
+  @Test
+  void waitingClient_backupNotStarted_receivesEmptyMessagesAndThenTheFile() {
+    ByteString digest = download().getLast().getBlob();
+    StalledClient one = new StalledClient();
+    StalledClient two = new StalledClient();
+    var _ = one.first.join();
+    var _ = two.first.join();
+    Iterator<SnapshotResponse> messages =
+        MaintenanceGrpc.newBlockingStub(fixture.channel())
+            .withDeadlineAfter(Duration.ofSeconds(30))
+            .snapshot(SnapshotRequest.getDefaultInstance());
+
+    SnapshotResponse heartbeat = messages.next();
+    one.call.cancel("enough", null);
+
+    assertThat(heartbeat.getBlob()).isEmpty();
+    assertThat(heartbeat.getRemainingBytes()).isBetween(24L << 20, 25L << 20);
+    List<SnapshotResponse> rest = new ArrayList<>();
+    messages.forEachRemaining(rest::add);
+    assertThat(rest.getLast().getBlob()).isEqualTo(digest);
   }
 
   @Test

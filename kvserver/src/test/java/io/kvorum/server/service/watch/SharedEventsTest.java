@@ -3,28 +3,19 @@ package io.kvorum.server.service.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
-import io.grpc.ServerCall;
-import io.grpc.Status;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.watch.EncodedEvent;
 import io.kvorum.mvcc.watch.WatchSink.Batch;
-import io.kvorum.server.pipeline.admission.CallAccount;
-import io.kvorum.server.pipeline.admission.ClientBudget;
-import io.kvorum.server.pipeline.admission.MemoryBudget;
-import io.kvorum.server.pipeline.admission.MemoryBudget.Size;
-import io.kvorum.server.transport.net.CallStream;
-import java.time.Duration;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.Purpose;
+import io.kvorum.server.response.FakeResponseStream;
 import java.util.List;
-import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
 class SharedEventsTest {
-  private final MemoryBudget budget = new MemoryBudget(Size.ofHeap(100), () -> 0);
-  private final CallAccount call = new ClientBudget(1 << 20, 9).open("a", () -> {}).openCall();
+  private final FakeResponseStream stream = new FakeResponseStream(100);
+  private final CallAccount call = stream.account();
   private final SharedEvents shared = new SharedEvents();
-  private Runnable finishWrite = () -> {};
 
   @Test
   void sameEvents_twoReaders_takeMemoryOnceUntilBothHaveFinished() {
@@ -32,10 +23,10 @@ class SharedEventsTest {
     SharedEvents.Reader second = shared.tryJoin(batch("value"), call, () -> {}).orElseThrow();
 
     first.close();
-    assertThat(budget.used().heapBytes()).isEqualTo(batch("value").bytes());
+    assertThat(stream.ledger.reservedBytes(Purpose.RESPONSE)).isEqualTo(batch("value").bytes());
     second.close();
 
-    assertThat(budget.used()).isEqualTo(Size.ZERO);
+    stream.assertHoldsNoMemory();
     assertThat(shared.tryJoin(batch("value"), call, () -> {})).isEmpty();
   }
 
@@ -50,19 +41,17 @@ class SharedEventsTest {
   void serverClosesTheCall_writeIsInProgress_memoryStaysReservedUntilItEnds() {
     Batch batch = batch("value");
     var frames = List.of(new WatchFrame(ByteString.EMPTY, batch.events(), false));
-    var sender =
-        new SharedEventSender(frames, create(batch), new IdleCall(), new BlockedStream(), () -> {});
-    sender.start();
+    stream.sender.send(new SharedEventSource(frames, create(batch)));
 
-    sender.abort();
+    stream.sender.close();
     assertThat(call.isPinning()).isTrue();
-    finishWrite.run();
+    assertThat(stream.readMessages()).hasSize(1);
 
-    assertThat(budget.used()).isEqualTo(Size.ZERO);
+    stream.assertHoldsNoMemory();
   }
 
   private SharedEvents.Reader create(Batch batch) {
-    var memory = budget.reserve(call, Size.ofHeap(batch.bytes()), () -> {}, () -> {});
+    var memory = call.reserve(Purpose.RESPONSE, batch.bytes(), () -> {}, () -> {});
     return shared.create(batch, memory, call, () -> {});
   }
 
@@ -75,68 +64,5 @@ class SharedEventsTest {
                 ByteString.copyFromUtf8(body),
                 ByteString.EMPTY));
     return new Batch(events, false, 7, EncodedEvent.totalSize(events, false));
-  }
-
-  private static final class IdleCall extends ServerCall<Void, WatchFrame> {
-    @Override
-    public void request(int messages) {}
-
-    @Override
-    public void sendHeaders(Metadata headers) {}
-
-    @Override
-    public void sendMessage(WatchFrame message) {}
-
-    @Override
-    public void close(Status status, Metadata trailers) {}
-
-    @Override
-    public boolean isCancelled() {
-      return false;
-    }
-
-    @Override
-    public MethodDescriptor<Void, WatchFrame> getMethodDescriptor() {
-      throw new UnsupportedOperationException();
-    }
-  }
-
-  private final class BlockedStream implements CallStream {
-    @Override
-    public void write(ByteString bytes, Runnable onWritten, Runnable onClosed) {
-      finishWrite = onWritten;
-    }
-
-    @Override
-    public CallAccount account() {
-      return call;
-    }
-
-    @Override
-    public Wait waitingFor() {
-      return Wait.READER;
-    }
-
-    @Override
-    public long position() {
-      return 0;
-    }
-
-    @Override
-    public void releaseRequest() {}
-
-    @Override
-    public void onTick(Runnable action) {}
-
-    @Override
-    public void abort(Status status) {}
-
-    @Override
-    public void defer(Runnable task) {}
-
-    @Override
-    public Future<?> schedule(Duration delay, Runnable action) {
-      throw new UnsupportedOperationException();
-    }
   }
 }

@@ -11,9 +11,10 @@ import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.server.pipeline.ResponseHeaders;
+import io.kvorum.server.response.FakeResponseStream;
+import io.kvorum.server.response.ResponseSource;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -51,12 +52,15 @@ class WatchResponseEncoderTest {
   private List<WatchResponse> responses(WatchMessage.Recipient to, List<EncodedEvent> events)
       throws IOException {
     List<WatchResponse> responses = new ArrayList<>();
-    for (WatchFrame frame : encoder.frames(new WatchMessage.Events(to, 42, events))) {
-      assertThat(frame.available()).isEqualTo((int) frame.sizeBytes());
-      byte[] bytes = frame.readAllBytes();
-      assertThat(bytes).hasSize((int) frame.sizeBytes());
+    FakeResponseStream stream = new FakeResponseStream(0);
+    stream.sender.send(
+        piece -> {
+          encoder.frames(new WatchMessage.Events(to, 42, events)).forEach(it -> it.addTo(piece));
+          return ResponseSource.LAST;
+        });
+    for (ByteString bytes : stream.readMessages()) {
       WatchResponse response = WatchResponse.parseFrom(bytes);
-      assertThat(response.toByteArray()).isEqualTo(bytes);
+      assertThat(response.toByteString()).isEqualTo(bytes);
       responses.add(response);
     }
     return responses;
@@ -119,13 +123,15 @@ class WatchResponseEncoderTest {
   }
 
   @Test
-  void responseTooLargeForGrpc_framed_reportsItsSize() {
-    EncodedEvent large = event(1 << 20, 0);
+  void responseTooLargeForGrpc_sent_failsTheCallWithItsSize() {
+    FakeResponseStream stream = new FakeResponseStream(0);
 
-    List<WatchFrame> frames =
-        encoder.frames(
-            new WatchMessage.Events(UNFRAGMENTED, 42, Collections.nCopies(2_048, large)));
+    stream.sender.send(
+        piece -> {
+          WatchFrame.withoutEvents(ByteString.EMPTY).addHeadTo(piece, 1L << 31, 2_048);
+          return ResponseSource.LAST;
+        });
 
-    assertThat(frames.getFirst().sizeBytes()).isGreaterThan(WatchFrame.MAX_BYTES);
+    assertThat(stream.closedWith.orElseThrow().getDescription()).contains("(2147483648 vs.");
   }
 }

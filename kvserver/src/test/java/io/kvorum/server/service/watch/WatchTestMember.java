@@ -17,15 +17,13 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.auth.SimpleTokenProvider;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.server.admission.SnapshotPins;
 import io.kvorum.server.pipeline.AccessControl;
 import io.kvorum.server.pipeline.FixedServingState;
 import io.kvorum.server.pipeline.ReadIndexBarrier;
 import io.kvorum.server.pipeline.ResponseHeaders;
-import io.kvorum.server.pipeline.StreamResetTracer;
-import io.kvorum.server.pipeline.admission.MemoryBudget;
-import io.kvorum.server.pipeline.admission.SnapshotPins;
-import io.kvorum.server.pipeline.api.RpcTable;
-import io.kvorum.server.transport.net.ClientPort;
+import io.kvorum.server.rpc.RpcTable;
+import io.kvorum.server.transport.grpc.ClientPort;
 import io.kvorum.server.transport.net.ListenerSpec;
 import io.kvorum.server.transport.net.NettyEventLoops;
 import io.kvorum.server.transport.net.PortLimits;
@@ -56,6 +54,7 @@ final class WatchTestMember implements AutoCloseable {
       new PortLimits(
           1_000,
           64L << 20,
+          64L << 20,
           1_000,
           2 << 20,
           new PortLimits.KeepAlive(Duration.ofSeconds(5), Duration.ofHours(2), Duration.ZERO),
@@ -82,9 +81,7 @@ final class WatchTestMember implements AutoCloseable {
             loops,
             new ProgressNotifyScheduler(timer, () -> 0.5, progressInterval),
             new WatchService.SendOptions(
-                new RequestSizes(MAX_REQUEST_BYTES).watchFragmentBytes(),
-                new MemoryBudget(new MemoryBudget.Size(32 << 20, 32 << 20), System::nanoTime),
-                snapshotPins),
+                new RequestSizes(MAX_REQUEST_BYTES).watchFragmentBytes(), snapshotPins),
             new AccessControl(
                 store,
                 new SimpleTokenProvider(TIMEOUT, System::nanoTime),
@@ -105,7 +102,7 @@ final class WatchTestMember implements AutoCloseable {
                         RpcTable.SERVER,
                         List.of(service.bindService()),
                         List.of(),
-                        List.of(new StreamResetTracer()),
+                        List.of(),
                         UnaryOperator.identity()),
                     exchange -> exchange.send(SimpleHttpResponse.text(404, "")))),
             _ -> {});

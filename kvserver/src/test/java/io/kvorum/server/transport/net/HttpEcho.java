@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /// /hello   sends a greeting over a WebSocket
 /// others   responds with 200, ignoring the body
 /// ```
-final class HttpEcho implements HttpExchange.Handler {
+public final class HttpEcho implements HttpExchange.Handler {
   private static final ByteString CHUNK = ByteString.copyFrom(new byte[10_000]);
 
   /// The latest `/wait` exchange.

@@ -3,7 +3,7 @@ package io.kvorum.server.transport.net;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.transport.tls.TestCa;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -22,30 +22,30 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
 /// A frame-level HTTP/2 client on a plain socket, for simulating misbehaving clients.
-final class RawHttp2 implements AutoCloseable {
-  static final int DATA = 0;
-  static final int HEADERS = 1;
-  static final int RST_STREAM = 3;
-  static final int SETTINGS = 4;
-  static final int PING = 6;
-  static final int GOAWAY = 7;
-  static final int WINDOW_UPDATE = 8;
+public final class RawHttp2 implements AutoCloseable {
+  public static final int DATA = 0;
+  public static final int HEADERS = 1;
+  public static final int RST_STREAM = 3;
+  public static final int SETTINGS = 4;
+  public static final int PING = 6;
+  public static final int GOAWAY = 7;
+  public static final int WINDOW_UPDATE = 8;
   private static final int ACK = 1;
-  static final int END_STREAM = 1;
-  static final int END_HEADERS = 4;
-  static final byte[] PREFACE =
+  public static final int END_STREAM = 1;
+  public static final int END_HEADERS = 4;
+  public static final byte[] PREFACE =
       "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
   private static final int READ_TIMEOUT_MILLIS = 20_000;
 
   /// A raw frame.
-  record Frame(int type, int flags, int stream, ByteString payload) {
-    boolean isEndOfStream() {
+  public record Frame(int type, int flags, int stream, ByteString payload) {
+    public boolean isEndOfStream() {
       return (type == DATA || type == HEADERS) && (flags & END_STREAM) != 0;
     }
   }
 
   /// A complete response.
-  record Response(Http2Headers headers, String body, Http2Headers trailers) {}
+  public record Response(Http2Headers headers, String body, Http2Headers trailers) {}
 
   private final Socket socket;
   private final OutputStream out;
@@ -53,34 +53,34 @@ final class RawHttp2 implements AutoCloseable {
   private final DefaultHttp2HeadersEncoder encoder = new DefaultHttp2HeadersEncoder();
   private final DefaultHttp2HeadersDecoder decoder = new DefaultHttp2HeadersDecoder();
 
-  RawHttp2(InetSocketAddress address) throws IOException {
+  public RawHttp2(InetSocketAddress address) throws IOException {
     this(new Socket(address.getAddress(), address.getPort()));
   }
 
-  RawHttp2(Socket socket) throws IOException {
+  public RawHttp2(Socket socket) throws IOException {
     this.socket = socket;
     socket.setSoTimeout(READ_TIMEOUT_MILLIS);
     out = socket.getOutputStream();
     in = new DataInputStream(socket.getInputStream());
   }
 
-  RawHttp2 sendPreface() throws IOException {
+  public RawHttp2 sendPreface() throws IOException {
     out.write(PREFACE);
     send(SETTINGS, 0, 0, new byte[0]);
     return this;
   }
 
-  void sendRaw(byte[] bytes) throws IOException {
+  public void sendRaw(byte[] bytes) throws IOException {
     out.write(bytes);
     out.flush();
   }
 
-  void send(int type, int flags, int stream, byte[] payload) throws IOException {
+  public void send(int type, int flags, int stream, byte[] payload) throws IOException {
     sendRaw(frame(type, flags, stream, payload));
   }
 
   /// Sends the pings in a single write, because the server closes the connection after too many.
-  void ping(int count) throws IOException {
+  public void ping(int count) throws IOException {
     ByteBuf pings = Unpooled.buffer();
     for (int i = 0; i < count; i++) {
       pings.writeBytes(frame(PING, 0, 0, new byte[8]));
@@ -88,7 +88,7 @@ final class RawHttp2 implements AutoCloseable {
     sendRaw(ByteBufUtil.getBytes(pings));
   }
 
-  void acknowledge(Frame ping) throws IOException {
+  public void acknowledge(Frame ping) throws IOException {
     send(PING, ACK, 0, ping.payload().toByteArray());
   }
 
@@ -101,7 +101,7 @@ final class RawHttp2 implements AutoCloseable {
 
   /// Sends request headers. `type` is the content type (omitted if empty); `extraHeaders` holds
   /// alternating names and values.
-  void request(
+  public void request(
       int stream, String method, String path, String type, int flags, String... extraHeaders)
       throws IOException, Http2Exception {
     Http2Headers headers =
@@ -118,12 +118,12 @@ final class RawHttp2 implements AutoCloseable {
   }
 
   /// Sends a complete body of zeros, respecting the stream's flow-control window.
-  void sendBody(int stream, int bytes) throws IOException {
+  public void sendBody(int stream, int bytes) throws IOException {
     sendPartialBody(stream, bytes);
     send(DATA, END_STREAM, stream, new byte[0]);
   }
 
-  void sendPartialBody(int stream, int bytes) throws IOException {
+  public void sendPartialBody(int stream, int bytes) throws IOException {
     int window = PortLimits.STREAM_WINDOW_BYTES;
     for (int left = bytes; left > 0; ) {
       int next = Math.min(left, 16_000);
@@ -137,19 +137,19 @@ final class RawHttp2 implements AutoCloseable {
     }
   }
 
-  void openWindow(int stream, int bytes) throws IOException {
+  public void openWindow(int stream, int bytes) throws IOException {
     send(WINDOW_UPDATE, 0, stream, ByteBuffer.allocate(4).putInt(bytes).array());
   }
 
   /// Returns the next response headers on `stream`.
-  Http2Headers headers(int stream) throws IOException, Http2Exception {
+  public Http2Headers headers(int stream) throws IOException, Http2Exception {
     return decoder.decodeHeaders(
         stream, Unpooled.wrappedBuffer(readUntil(HEADERS).payload().asReadOnlyByteBuffer()));
   }
 
   /// Returns the next frame of any type. Throws [EOFException] if the server has closed the
   /// connection.
-  Frame read() throws IOException {
+  public Frame read() throws IOException {
     byte[] head = in.readNBytes(9);
     if (head.length < 9) {
       throw new EOFException();
@@ -163,7 +163,7 @@ final class RawHttp2 implements AutoCloseable {
         ByteString.copyFrom(in.readNBytes(length)));
   }
 
-  Frame readUntil(int type) throws IOException {
+  public Frame readUntil(int type) throws IOException {
     Frame frame = read();
     while (frame.type() != type) {
       frame = read();
@@ -172,7 +172,7 @@ final class RawHttp2 implements AutoCloseable {
   }
 
   /// Reads frames until the response on `stream` is complete.
-  Response readResponse(int stream) throws IOException, Http2Exception {
+  public Response readResponse(int stream) throws IOException, Http2Exception {
     Http2Headers first = new DefaultHttp2Headers();
     Http2Headers last = new DefaultHttp2Headers();
     ByteArrayOutputStream body = new ByteArrayOutputStream();
@@ -195,7 +195,7 @@ final class RawHttp2 implements AutoCloseable {
   }
 
   /// Returns whether the server closes the connection before the read timeout.
-  boolean isClosedByServer() throws IOException {
+  public boolean isClosedByServer() throws IOException {
     try {
       while (in.read() >= 0) {
         // skip trailing frames, e.g. GOAWAY

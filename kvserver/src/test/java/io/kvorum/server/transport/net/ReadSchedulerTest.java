@@ -3,8 +3,8 @@ package io.kvorum.server.transport.net;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.replica.ManualClock;
-import io.kvorum.server.pipeline.admission.CallAccount;
-import io.kvorum.server.pipeline.admission.ClientBudget;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.MemoryLedger;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 class ReadSchedulerTest {
   private final ManualClock clock = new ManualClock();
   private final EmbeddedChannel channel = new EmbeddedChannel();
-  private final ClientBudget budget = new ClientBudget(1 << 20, 10);
+  private final MemoryLedger budget = new MemoryLedger(1 << 20, 0, 10);
   private Duration readTime = Duration.ofMillis(20);
   private int reads;
 

@@ -12,7 +12,8 @@ import io.kvorum.proto.etcd.WatchGrpc;
 import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.replica.membership.ListenUrl;
-import io.kvorum.server.pipeline.api.RpcTable;
+import io.kvorum.server.rpc.RpcTable;
+import io.kvorum.server.transport.grpc.ClientPort;
 import io.kvorum.server.transport.tls.Tls;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -29,10 +30,11 @@ import java.util.function.UnaryOperator;
 /// A client port on an ephemeral address with stub services. `Put` returns the value length as the
 /// revision, either immediately or, if [#blockingPut], once released. `Watch` sends an empty
 /// response per request and never closes the stream.
-final class TestPort implements AutoCloseable {
-  static final PortLimits LIMITS =
+public final class TestPort implements AutoCloseable {
+  public static final PortLimits LIMITS =
       new PortLimits(
           1_000,
+          64L << 20,
           64L << 20,
           1_000,
           2 << 20,
@@ -49,12 +51,12 @@ final class TestPort implements AutoCloseable {
   private final ClientPort port;
   private boolean isClosed;
 
-  TestPort(PortLimits limits, HttpExchange.Handler http) throws IOException {
+  public TestPort(PortLimits limits, HttpExchange.Handler http) throws IOException {
     this(limits, http, new ListenUrl(ListenUrl.Scheme.HTTP, "127.0.0.1", 0, "http://127.0.0.1:0"));
   }
 
   /// Encrypts all connections.
-  TestPort(Tls tls, HttpExchange.Handler http) throws IOException {
+  public TestPort(Tls tls, HttpExchange.Handler http) throws IOException {
     this(
         LIMITS,
         http,
@@ -62,7 +64,7 @@ final class TestPort implements AutoCloseable {
         Optional.of(tls));
   }
 
-  TestPort(PortLimits limits, HttpExchange.Handler http, ListenUrl url) throws IOException {
+  public TestPort(PortLimits limits, HttpExchange.Handler http, ListenUrl url) throws IOException {
     this(limits, http, url, Optional.empty());
   }
 
@@ -79,29 +81,30 @@ final class TestPort implements AutoCloseable {
         ClientPort.open(limits, loops, tls, List.of(new ListenerSpec(url, calls, http)), _ -> {});
   }
 
-  void setServing(boolean isServing) {
+  public void setServing(boolean isServing) {
     port.setServing(isServing);
   }
 
   /// Returns a put that blocks until [#release].
-  static PutRequest blockingPut(String value) {
+  public static PutRequest blockingPut(String value) {
     return PutRequest.newBuilder()
         .setKey(BLOCKING_KEY)
         .setValue(ByteString.copyFromUtf8(value))
         .build();
   }
 
-  void awaitBlockedPut() throws InterruptedException {
+  public void awaitBlockedPut() throws InterruptedException {
     stubKvService.putBlocked.await();
   }
 
-  void release() {
+  public void release() {
     stubKvService.released.countDown();
   }
 
-  static PortLimits withGrace(Duration grace) {
+  public static PortLimits withGrace(Duration grace) {
     return new PortLimits(
         LIMITS.maxConnections(),
+        64L << 20,
         64L << 20,
         LIMITS.maxStreamsPerConnection(),
         LIMITS.maxMessageBytes(),
@@ -111,9 +114,10 @@ final class TestPort implements AutoCloseable {
         grace);
   }
 
-  static PortLimits withPrefaceTimeout(Duration timeout) {
+  public static PortLimits withPrefaceTimeout(Duration timeout) {
     return new PortLimits(
         LIMITS.maxConnections(),
+        64L << 20,
         64L << 20,
         LIMITS.maxStreamsPerConnection(),
         LIMITS.maxMessageBytes(),
@@ -123,9 +127,10 @@ final class TestPort implements AutoCloseable {
         LIMITS.gracePeriod());
   }
 
-  static PortLimits withConnections(int maxConnections) {
+  public static PortLimits withConnections(int maxConnections) {
     return new PortLimits(
         maxConnections,
+        64L << 20,
         64L << 20,
         LIMITS.maxStreamsPerConnection(),
         LIMITS.maxMessageBytes(),
@@ -135,19 +140,19 @@ final class TestPort implements AutoCloseable {
         LIMITS.gracePeriod());
   }
 
-  InetSocketAddress address() {
+  public InetSocketAddress address() {
     return (InetSocketAddress) port.addresses().getFirst();
   }
 
-  ClientPort port() {
+  public ClientPort port() {
     return port;
   }
 
-  NettyEventLoops loops() {
+  public NettyEventLoops loops() {
     return loops;
   }
 
-  ManagedChannel grpc() {
+  public ManagedChannel grpc() {
     return NettyChannelBuilder.forAddress(address())
         .usePlaintext()
         .maxInboundMessageSize(Integer.MAX_VALUE)
@@ -155,7 +160,7 @@ final class TestPort implements AutoCloseable {
   }
 
   /// Sends `text` on a new connection and returns everything received until the server closes it.
-  String exchange(String text) throws IOException {
+  public String exchange(String text) throws IOException {
     try (Socket socket = connect()) {
       OutputStream out = socket.getOutputStream();
       out.write(text.getBytes(StandardCharsets.ISO_8859_1));
@@ -164,14 +169,14 @@ final class TestPort implements AutoCloseable {
     }
   }
 
-  Socket connect() throws IOException {
+  public Socket connect() throws IOException {
     Socket socket = new Socket(address().getAddress(), address().getPort());
     socket.setSoTimeout(READ_TIMEOUT_MILLIS);
     return socket;
   }
 
   /// Waits until the event loop has read all earlier input, by completing a round trip through it.
-  void awaitLoop() throws IOException {
+  public void awaitLoop() throws IOException {
     String response = exchange("GET /health HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n");
     if (!response.startsWith("HTTP/1.1 200 ")) {
       throw new IOException(response);

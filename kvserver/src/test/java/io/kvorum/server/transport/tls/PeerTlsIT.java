@@ -17,7 +17,7 @@ import io.kvorum.raft.peer.PeerListener;
 import io.kvorum.raft.peer.PeerServer;
 import io.kvorum.raft.peer.PeerTransport;
 import io.kvorum.raft.peer.PeerTransport.ChannelHook;
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;

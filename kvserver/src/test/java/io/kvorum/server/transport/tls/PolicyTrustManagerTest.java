@@ -2,7 +2,7 @@ package io.kvorum.server.transport.tls;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.security.cert.CertificateException;

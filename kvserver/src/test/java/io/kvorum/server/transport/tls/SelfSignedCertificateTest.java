@@ -2,7 +2,7 @@ package io.kvorum.server.transport.tls;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.kvorum.server.transport.tls;
 
-import io.kvorum.server.member.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import java.net.InetAddress;

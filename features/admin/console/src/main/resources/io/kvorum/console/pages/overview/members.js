@@ -69,7 +69,7 @@ function Member({ health }) {
         <span class="hint truncate">${health.client_urls?.[0]?.replace(/^https?:\/\//, "")}</span>
         <${Badge} tone=${ROLES[role].tone}>${ROLES[role].label}<//>
       </div>
-      ${health.state && health.state !== "serving" && html`<p class="hint">It is ${health.state_description}.</p>`}
+      ${health.state_description && health.state_description !== "serving" && html`<p class="hint">It is ${health.state_description}.</p>`}
       <dl class="facts">
         ${Object.entries(figures).map(
           ([label, value]) =>

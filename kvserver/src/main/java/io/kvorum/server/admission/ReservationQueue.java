@@ -1,0 +1,376 @@
+package io.kvorum.server.admission;
+
+import io.kvorum.server.admission.ConnectionAccount.ClientId;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SequencedSet;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
+
+/// Grants the [MemoryLedger]'s reservations of one [Purpose], in fair order (decision 13).
+///
+/// **The problem.** A message holds its memory for as long as the client takes to send or read it,
+/// so a few clients that stop reading could block all others. A minimum speed would prevent that,
+/// but it would also cut off honest clients on a narrow link, which look just the same.
+///
+/// **The idea.** The queue limits how much a tenant holds, and never how slow it is. A reservation
+/// waits in a [FairQueue], and a tenant that holds more than half of the limit waits until it has
+/// released some. The first three quarters of the limit are *spare*. A message that can also be
+/// sent in smaller pieces reserves nothing at first, and [grows][Reservation#resize] into them.
+///
+/// Two kinds of messages bypass the fair queue. A *huge* one, of more than a quarter of the limit,
+/// could block it for a long time, so it waits in a separate list until it fits. And a message does
+/// not wait at all if it fits into the unused spare memory together with everything that its
+/// connection holds. A light connection is thus not held up by the other connections of its tenant,
+/// which may be unrelated clients behind one address.
+///
+/// A message that has waited for [#STARVATION_TIMEOUT] is *starved*. It is granted memory out of
+/// order as soon as it fits, and it *preempts* what the [VictimRule] selects, which ends those
+/// calls. A user does not have to be starved to preempt anonymous clients. If all hold about the
+/// same, the rule selects nobody, and they take turns of [#MAX_HOLD_TIME].
+///
+/// **An example.** The limit is 32 MiB, and every message takes 1 MiB. Tenant A opens many streams
+/// on one connection, and stops reading. It gets 17 MiB, and its other streams wait, while other
+/// tenants proceed as usual. Then B does the same, and gets the remaining 15 MiB. Now a message of
+/// C has to wait. After five seconds, it preempts A's oldest reservation, because A holds the most,
+/// and more than twice the 1 MiB that C would hold.
+///
+/// Thread-safe. Callbacks run outside the lock, on the thread that triggered them, and must not
+/// block.
+final class ReservationQueue {
+  /// How long a message waits before it can preempt others. A much shorter time would end calls
+  /// during a burst that an ordinary network is about to drain. After a much longer one, the
+  /// waiting client would already have timed out.
+  static final Duration STARVATION_TIMEOUT = Duration.ofSeconds(5);
+
+  /// How long a reservation is safe from starved messages if its tenant holds no more than others.
+  /// This keeps the queue moving when many tenants hold one message each. A much shorter time would
+  /// make honest clients on a narrow link preempt each other.
+  static final Duration MAX_HOLD_TIME = Duration.ofMinutes(1);
+
+  /// Each preemption scans all reservations, so this bounds the time for which a tick has the lock.
+  private static final int MAX_PREEMPTIONS_PER_TICK = 8;
+
+  private final Purpose purpose;
+  private final long limitBytes;
+  private final VictimRule victimRule;
+  private final ToLongFunction<Object> tenantBytes;
+  private final LongSupplier nanoClock;
+  private final Object lock = new Object();
+
+  // All of these are guarded by `lock`.
+  private long usedBytes;
+  private final Set<Reservation> granted = new LinkedHashSet<>(); // oldest first
+  private final FairQueue<Reservation> queue = new FairQueue<>();
+  private final Set<Reservation> waiting = new LinkedHashSet<>(); // includes the huge ones
+  private final SequencedSet<Reservation> waitingHuge = new LinkedHashSet<>();
+
+  /// @param tenantBytes returns what the ledger has recorded for a [Tenant] and this purpose
+  ReservationQueue(
+      Purpose purpose,
+      long limitBytes,
+      ToLongFunction<Object> tenantBytes,
+      LongSupplier nanoClock) {
+    this.purpose = purpose;
+    this.limitBytes = limitBytes;
+    this.victimRule = new VictimRule(limitBytes);
+    this.tenantBytes = tenantBytes;
+    this.nanoClock = nanoClock;
+  }
+
+  long limitBytes() {
+    return limitBytes;
+  }
+
+  long usedBytes() {
+    synchronized (lock) {
+      return usedBytes;
+    }
+  }
+
+  int waitingCount() {
+    synchronized (lock) {
+      return waiting.size();
+    }
+  }
+
+  /// See [CallAccount#reserve].
+  Reservation reserve(CallAccount call, long bytes, Runnable onGranted, Runnable onPreempted) {
+    Reservation next =
+        new Reservation(this, call, bytes, nanoClock.getAsLong(), onGranted, onPreempted);
+    update(
+        callbacks -> {
+          waiting.add(next);
+          if (victimRule.isHuge(bytes)) {
+            waitingHuge.add(next);
+          } else if (bytes == 0 || projectedConnectionBytes(next) <= unusedSpareBytes()) {
+            grant(next, callbacks);
+          } else {
+            next.entry = queue.add(next.client(), next);
+          }
+        });
+    return next;
+  }
+
+  /// A reservation grows by at most half of the unused spare memory, after subtracting its tenant's
+  /// usage a second time. Each thus leaves some for the next, and a tenant that holds a lot gets
+  /// less than the others.
+  long resize(Reservation held, long wantedBytes) {
+    List<Runnable> callbacks = new ArrayList<>(0);
+    long bytes = 0;
+    synchronized (lock) {
+      if (granted.contains(held)) {
+        long spareBytes = Math.max(0, unusedSpareBytes() - tenantBytes(held)) / 2;
+        bytes = Math.min(wantedBytes, held.bytes + spareBytes);
+        record(held, bytes - held.bytes);
+        held.bytes = bytes;
+        grantInOrder(callbacks);
+      }
+    }
+    callbacks.forEach(Runnable::run);
+    return bytes;
+  }
+
+  boolean transfer(Reservation held, CallAccount holder, Runnable onPreempted) {
+    synchronized (lock) {
+      if (!granted.contains(held)) {
+        return false;
+      }
+      record(held, -held.bytes);
+      held.call.unpin();
+      held.call = holder;
+      held.onPreempted = onPreempted;
+      record(held, held.bytes);
+      holder.pin();
+      return true;
+    }
+  }
+
+  void release(Reservation reservation) {
+    update(
+        callbacks -> {
+          revoke(reservation);
+          waiting.remove(reservation);
+          waitingHuge.remove(reservation);
+          if (reservation.entry != null) {
+            queue.remove(reservation.entry);
+            reservation.entry = null;
+          }
+        });
+  }
+
+  /// Grants memory to the huge and starved messages that fit, records a refusal for each starved
+  /// one that does not, and preempts reservations on behalf of waiting messages.
+  void tick() {
+    long nowNanos = nanoClock.getAsLong();
+    update(
+        callbacks -> {
+          for (Reservation next : List.copyOf(waiting)) {
+            if ((victimRule.isHuge(next.bytes) || isStarved(next, nowNanos)) && canGrant(next)) {
+              grant(next, callbacks);
+            } else if (isStarved(next, nowNanos) && !next.isReported) {
+              next.isReported = true;
+              ConnectionAccount connection = next.call.connection();
+              callbacks.add(() -> connection.recordRefusal(Refusals.Reason.STARVED));
+            }
+          }
+          int preemptions = 0;
+          while (preemptions < MAX_PREEMPTIONS_PER_TICK && preempt(nowNanos, callbacks)) {
+            preemptions++;
+          }
+        });
+  }
+
+  private interface Change {
+    /// Runs with the lock held, and adds the callbacks that are due afterward.
+    void apply(List<Runnable> callbacks);
+  }
+
+  private void update(Change change) {
+    List<Runnable> callbacks = new ArrayList<>(1);
+    synchronized (lock) {
+      change.apply(callbacks);
+      grantInOrder(callbacks);
+    }
+    callbacks.forEach(Runnable::run);
+  }
+
+  /// Grants memory in fair order until a message does not fit. Smaller ones do not pass that
+  /// message, because they could starve it.
+  private void grantInOrder(List<Runnable> callbacks) {
+    while (!waitingHuge.isEmpty() && canGrant(waitingHuge.getFirst())) {
+      grant(waitingHuge.getFirst(), callbacks);
+    }
+    while (!queue.isEmpty()) {
+      var head = queue.peek(tenant -> tenantBytes.applyAsLong(tenant) <= limitBytes / 2);
+      if (head.isEmpty() || usedBytes + head.get().item().bytes > limitBytes) {
+        return;
+      }
+      Reservation next = head.get().item();
+      if (isWithinShare(next)) {
+        grant(next, callbacks);
+      } else { // its connection has moved to another tenant since
+        queue.remove(head.get());
+        next.entry = queue.add(next.client(), next);
+      }
+    }
+  }
+
+  private boolean canGrant(Reservation next) {
+    return isWithinShare(next) && usedBytes + next.bytes <= limitBytes;
+  }
+
+  /// Returns whether the tenant's usage allows `next`. An ordinary message is allowed while its
+  /// tenant holds at most half of the limit, even if it takes the tenant beyond that. A huge one
+  /// may do so only if the tenant holds nothing else, or once it has starved. One slow reader of
+  /// the tenant could otherwise hold it up indefinitely.
+  private boolean isWithinShare(Reservation next) {
+    long held = tenantBytes(next);
+    boolean countsItself = victimRule.isHuge(next.bytes) && !isStarved(next, nanoClock.getAsLong());
+    return held == 0 || held + (countsItself ? next.bytes : 0) <= limitBytes / 2;
+  }
+
+  private long unusedSpareBytes() {
+    return limitBytes - limitBytes / 4 - usedBytes;
+  }
+
+  private long tenantBytes(Reservation reservation) {
+    return tenantBytes.applyAsLong(reservation.client().tenant());
+  }
+
+  /// Returns what the connection of a waiting message would hold if the message were granted.
+  private long projectedConnectionBytes(Reservation next) {
+    return next.call.connection().reservedBytes(purpose) + next.bytes;
+  }
+
+  private static boolean isStarved(Reservation next, long nowNanos) {
+    return nowNanos - next.startNanos >= STARVATION_TIMEOUT.toNanos();
+  }
+
+  /// A waiting message, with the usage that it would bring about.
+  ///
+  /// @param isWithinShare false if only its own tenant can make room for it
+  private record Claim(
+      Reservation reservation,
+      ClientId client,
+      boolean isStarved,
+      boolean isWithinShare,
+      long tenantBytes,
+      long connectionBytes) {
+    static final Comparator<Claim> BY_PRIORITY =
+        Comparator.comparing((Claim it) -> it.client.isAnonymous())
+            .thenComparing(it -> !it.isStarved)
+            .thenComparingLong(Claim::tenantBytes)
+            .thenComparingLong(Claim::connectionBytes);
+
+    /// Claims with the same key compete for the same victims, and the smallest finds the most.
+    String victimsKey() {
+      return isWithinShare ? String.valueOf(client.isAnonymous()) : client.tenantName();
+    }
+  }
+
+  /// Preempts reservations for the first waiting message that has a victim, and grants it their
+  /// memory. Users come first, then starved messages, then those whose tenant and connection would
+  /// hold the least. Returns false if no message has a victim.
+  private boolean preempt(long nowNanos, List<Runnable> callbacks) {
+    List<Claim> claims =
+        waiting.stream()
+            .filter(next -> !canGrant(next))
+            .map(next -> toClaim(next, nowNanos))
+            .filter(it -> it.isStarved() || (it.isWithinShare() && !it.client().isAnonymous()))
+            .sorted(Claim.BY_PRIORITY)
+            .toList();
+    Set<String> searched = new HashSet<>();
+    for (Claim claim : claims) {
+      List<Reservation> victims =
+          searched.add(claim.victimsKey()) ? findVictims(claim, nowNanos) : List.of();
+      for (int i = 0; i < victims.size() && !canGrant(claim.reservation()); i++) {
+        revoke(victims.get(i));
+        callbacks.add(victims.get(i).onPreempted);
+      }
+      if (!victims.isEmpty()) {
+        if (canGrant(claim.reservation())) {
+          grant(claim.reservation(), callbacks);
+        }
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private Claim toClaim(Reservation next, long nowNanos) {
+    return new Claim(
+        next,
+        next.client(),
+        isStarved(next, nowNanos),
+        isWithinShare(next),
+        tenantBytes(next) + next.bytes,
+        projectedConnectionBytes(next));
+  }
+
+  private List<Reservation> findVictims(Claim claim, long nowNanos) {
+    ClientId client = claim.client();
+    List<Reservation> holders =
+        granted.stream()
+            .filter(it -> claim.isWithinShare() || it.client().tenant().equals(client.tenant()))
+            .toList();
+    if (victimRule.outranks(holders, client)) {
+      return victimRule.inOrder(holders, client);
+    }
+    if (!claim.isStarved()) {
+      return List.of();
+    }
+    List<Reservation> excess =
+        victimRule.excess(holders, client, claim.tenantBytes(), claim.connectionBytes());
+    return excess.isEmpty() && claim.isWithinShare() ? findOverdue(client, nowNanos) : excess;
+  }
+
+  /// Returns the reservations that have exceeded [#MAX_HOLD_TIME], newest first. The oldest, up to
+  /// half of the limit, are exempt, so that some messages finish even on the slowest link.
+  private List<Reservation> findOverdue(ClientId claimant, long nowNanos) {
+    List<Reservation> overdue = new ArrayList<>();
+    long olderBytes = 0;
+    for (Reservation holder : granted) {
+      boolean isSameRank = holder.client().isAnonymous() == claimant.isAnonymous();
+      olderBytes += isSameRank ? holder.bytes : 0;
+      if (nowNanos - holder.grantedNanos >= MAX_HOLD_TIME.toNanos()
+          && (isSameRank ? olderBytes > limitBytes / 2 : !claimant.isAnonymous())) {
+        overdue.add(holder);
+      }
+    }
+    return overdue.reversed();
+  }
+
+  /// Grants a waiting message its memory, and charges that to its place in the fair queue.
+  private void grant(Reservation next, List<Runnable> callbacks) {
+    waiting.remove(next);
+    waitingHuge.remove(next);
+    if (next.entry != null) {
+      queue.complete(queue.take(next.entry), next.bytes);
+      next.entry = null;
+    }
+    next.grantedNanos = nanoClock.getAsLong();
+    granted.add(next);
+    record(next, next.bytes);
+    next.call.pin();
+    callbacks.add(next.onGranted);
+  }
+
+  /// Takes a reservation's memory back, if it has any.
+  private void revoke(Reservation reservation) {
+    if (granted.remove(reservation)) {
+      record(reservation, -reservation.bytes);
+      reservation.call.unpin();
+    }
+  }
+
+  private void record(Reservation reservation, long bytes) {
+    usedBytes += bytes;
+    reservation.call.connection().addReservedBytes(purpose, bytes);
+  }
+}

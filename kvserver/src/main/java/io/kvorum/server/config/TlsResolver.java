@@ -1,0 +1,252 @@
+package io.kvorum.server.config;
+
+import static io.kvorum.server.config.ConfigException.check;
+import static io.kvorum.server.config.Settings.AUTO_TLS;
+import static io.kvorum.server.config.Settings.CERT_FILE;
+import static io.kvorum.server.config.Settings.CIPHER_SUITES;
+import static io.kvorum.server.config.Settings.CLIENT_CERT_ALLOWED_CN;
+import static io.kvorum.server.config.Settings.CLIENT_CERT_ALLOWED_HOSTNAME;
+import static io.kvorum.server.config.Settings.CLIENT_CERT_AUTH;
+import static io.kvorum.server.config.Settings.CLIENT_CERT_FILE;
+import static io.kvorum.server.config.Settings.CLIENT_CRL_FILE;
+import static io.kvorum.server.config.Settings.CLIENT_KEY_FILE;
+import static io.kvorum.server.config.Settings.KEY_FILE;
+import static io.kvorum.server.config.Settings.LISTEN_CLIENT_URLS;
+import static io.kvorum.server.config.Settings.LISTEN_PEER_URLS;
+import static io.kvorum.server.config.Settings.PEER_AUTO_TLS;
+import static io.kvorum.server.config.Settings.PEER_CERT_ALLOWED_CN;
+import static io.kvorum.server.config.Settings.PEER_CERT_ALLOWED_HOSTNAME;
+import static io.kvorum.server.config.Settings.PEER_CERT_FILE;
+import static io.kvorum.server.config.Settings.PEER_CLIENT_CERT_AUTH;
+import static io.kvorum.server.config.Settings.PEER_CLIENT_CERT_FILE;
+import static io.kvorum.server.config.Settings.PEER_CLIENT_KEY_FILE;
+import static io.kvorum.server.config.Settings.PEER_CRL_FILE;
+import static io.kvorum.server.config.Settings.PEER_KEY_FILE;
+import static io.kvorum.server.config.Settings.PEER_SKIP_CLIENT_SAN_VERIFICATION;
+import static io.kvorum.server.config.Settings.PEER_TRUSTED_CA_FILE;
+import static io.kvorum.server.config.Settings.SELF_SIGNED_CERT_VALIDITY;
+import static io.kvorum.server.config.Settings.TLS_MAX_VERSION;
+import static io.kvorum.server.config.Settings.TLS_MIN_VERSION;
+import static io.kvorum.server.config.Settings.TRUSTED_CA_FILE;
+
+import io.kvorum.replica.membership.ListenUrl;
+import io.kvorum.server.config.MemberConfig.Listeners;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Combines the TLS settings for clients and for peers.
+record TlsResolver(SettingValues settings) {
+  private static final Logger log = LoggerFactory.getLogger(TlsResolver.class);
+
+  private static final Protections CLIENT_PROTECTIONS =
+      new Protections(
+          "",
+          LISTEN_CLIENT_URLS,
+          List.of(CERT_FILE, AUTO_TLS),
+          List.of(CLIENT_CERT_AUTH, TRUSTED_CA_FILE),
+          List.of(CLIENT_CRL_FILE, CLIENT_CERT_ALLOWED_CN, CLIENT_CERT_ALLOWED_HOSTNAME));
+  private static final Protections PEER_PROTECTIONS =
+      new Protections(
+          "peer-",
+          LISTEN_PEER_URLS,
+          List.of(PEER_CERT_FILE, PEER_AUTO_TLS),
+          List.of(PEER_CLIENT_CERT_AUTH, PEER_TRUSTED_CA_FILE),
+          List.of(PEER_CRL_FILE, PEER_CERT_ALLOWED_CN, PEER_CERT_ALLOWED_HOSTNAME));
+
+  /// The flags that protect one kind of listener.
+  ///
+  /// @param verification the flags that require a trusted certificate from the other side
+  /// @param restrictions the flags that reject some of those certificates
+  private record Protections(
+      String prefix,
+      Setting<?> urls,
+      List<Setting<?>> encryption,
+      List<Setting<?>> verification,
+      List<Setting<?>> restrictions) {}
+
+  MemberConfig.TlsSettings resolve(Listeners listeners, Path dataDir) {
+    List<ListenUrl> clientUrls =
+        Stream.concat(listeners.clientUrls().stream(), listeners.httpUrls().stream()).toList();
+    TlsConfig.Protocols protocols = protocols();
+    TlsConfig clients =
+        withAutoTls(
+            AUTO_TLS, dataDir.resolve("fixtures/client"), clientUrls, forClients(protocols));
+    TlsConfig peers =
+        withAutoTls(
+            PEER_AUTO_TLS,
+            dataDir.resolve("fixtures/peer"),
+            listeners.peerUrls(),
+            forPeers(protocols));
+    checkEndpoint(clients, clientUrls, /* isPeer= */ false);
+    check(
+        clients.serverCertificate().isPresent() || !listeners.hasClientTls(),
+        "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url");
+    checkEndpoint(peers, listeners.peerUrls(), /* isPeer= */ true);
+    checkEnforced(CLIENT_PROTECTIONS, clients, listeners.hasClientTls());
+    checkEnforced(
+        PEER_PROTECTIONS,
+        peers,
+        listeners.peerUrls().stream().anyMatch(url -> url.scheme().usesTls()));
+    return new MemberConfig.TlsSettings(clients, peers);
+  }
+
+  /// Rejects a protection that no listener would enforce (decision 33).
+  private void checkEnforced(Protections flags, TlsConfig tls, boolean hasTlsListener) {
+    String verification = given(flags.verification());
+    String restrictions = given(flags.restrictions());
+    for (String given : List.of(verification, restrictions, given(flags.encryption()))) {
+      check(
+          given.isEmpty() || hasTlsListener,
+          "%s would protect nothing, because no URL in --%s uses TLS; use https there, or remove"
+              + " the TLS settings",
+          given,
+          flags.urls().name());
+    }
+    check(
+        verification.isEmpty() || tls.selfSigned().isEmpty(),
+        "%s would protect nothing, because --%sauto-tls accepts any certificate; use"
+            + " --%2$scert-file and --%2$skey-file instead",
+        verification,
+        flags.prefix());
+    check(
+        restrictions.isEmpty() || tls.trust().requireClientCert(),
+        "%s would protect nothing, because no certificate is required; set --%strusted-ca-file",
+        restrictions,
+        flags.prefix());
+  }
+
+  /// Lists those of `flags` that differ from their defaults.
+  private String given(List<Setting<?>> flags) {
+    SettingValues defaults = new SettingValues(settings.table());
+    return flags.stream()
+        .filter(flag -> !settings.get(flag).equals(defaults.get(flag)))
+        .map(flag -> "--" + flag.name())
+        .collect(Collectors.joining(" and "));
+  }
+
+  private TlsConfig forClients(TlsConfig.Protocols protocols) {
+    return new TlsConfig(
+        new ConnectionResolver(settings).keyPair(CERT_FILE, KEY_FILE),
+        new ConnectionResolver(settings).keyPair(CLIENT_CERT_FILE, CLIENT_KEY_FILE),
+        Optional.empty(),
+        new TlsConfig.Trust(
+            settings.get(TRUSTED_CA_FILE),
+            settings.get(TRUSTED_CA_FILE).isPresent() || settings.get(CLIENT_CERT_AUTH),
+            settings.get(CLIENT_CRL_FILE),
+            settings.get(CLIENT_CERT_ALLOWED_CN),
+            settings.get(CLIENT_CERT_ALLOWED_HOSTNAME),
+            /* verifyClientSan= */ false),
+        protocols);
+  }
+
+  private TlsConfig forPeers(TlsConfig.Protocols protocols) {
+    return new TlsConfig(
+        new ConnectionResolver(settings).keyPair(PEER_CERT_FILE, PEER_KEY_FILE),
+        new ConnectionResolver(settings).keyPair(PEER_CLIENT_CERT_FILE, PEER_CLIENT_KEY_FILE),
+        Optional.empty(),
+        new TlsConfig.Trust(
+            settings.get(PEER_TRUSTED_CA_FILE),
+            settings.get(PEER_TRUSTED_CA_FILE).isPresent() || settings.get(PEER_CLIENT_CERT_AUTH),
+            settings.get(PEER_CRL_FILE),
+            settings.get(PEER_CERT_ALLOWED_CN),
+            settings.get(PEER_CERT_ALLOWED_HOSTNAME),
+            !settings.get(PEER_SKIP_CLIENT_SAN_VERIFICATION)),
+        protocols);
+  }
+
+  /// Fills in the certificates that `given` lacks: a generated one for `urls` if `autoTls` is set,
+  /// and the server certificate for outbound connections.
+  private TlsConfig withAutoTls(
+      Setting<Boolean> autoTls, Path directory, List<ListenUrl> urls, TlsConfig given) {
+    Optional<TlsConfig.KeyPair> server = given.serverCertificate();
+    Optional<TlsConfig.SelfSigned> selfSigned = Optional.empty();
+    if (settings.get(autoTls) && server.isPresent()) {
+      log.warn("ignoring {} auto TLS since certs given", directory.getFileName());
+    } else if (settings.get(autoTls)) {
+      int years = settings.get(SELF_SIGNED_CERT_VALIDITY);
+      check(years > 0, "selfSignedCertValidity is invalid,it should be greater than 0");
+      List<String> hosts =
+          urls.stream()
+              .filter(url -> !url.scheme().isUnixSocket())
+              .map(ListenUrl::host)
+              .distinct()
+              .toList();
+      server =
+          Optional.of(
+              new TlsConfig.KeyPair(directory.resolve("cert.pem"), directory.resolve("key.pem")));
+      selfSigned = Optional.of(new TlsConfig.SelfSigned(years, hosts));
+    }
+    Optional<TlsConfig.KeyPair> client =
+        given.clientCertificate().isPresent() ? given.clientCertificate() : server;
+    return new TlsConfig(server, client, selfSigned, given.trust(), given.protocols());
+  }
+
+  private TlsConfig.Protocols protocols() {
+    String min = version(settings.get(TLS_MIN_VERSION), "TLSv1.2");
+    String max = version(settings.get(TLS_MAX_VERSION), "TLSv1.3");
+    check(min.compareTo(max) <= 0, "min version (TLS1.3) is greater than max version (TLS1.2)");
+    List<String> suites = settings.get(CIPHER_SUITES);
+    check(
+        min.equals("TLSv1.2") || suites.isEmpty(),
+        "cipher suites cannot be configured when only TLS1.3 is enabled");
+    return new TlsConfig.Protocols(
+        Stream.of(min, max).distinct().toList(), CipherSuites.filterSupported(suites));
+  }
+
+  /// Returns the JDK's name for a version.
+  private static String version(String name, String defaultVersion) {
+    check(
+        name.matches("|TLS1\\.[23]"),
+        "unexpected TLS version \"%s\" (must be one of: TLS1.2, TLS1.3)",
+        name);
+    return name.isEmpty() ? defaultVersion : name.replace("TLS", "TLSv");
+  }
+
+  /// Rejects TLS listeners without a certificate, and warns about plaintext listeners that ignore
+  /// the TLS options.
+  private void checkEndpoint(TlsConfig tls, List<ListenUrl> urls, boolean isPeer) {
+    TlsConfig.Trust trust = tls.trust();
+    check(
+        trust.allowedCommonNames().isEmpty() || trust.allowedHostnames().isEmpty(),
+        "AllowedCNs and AllowedHostnames are mutually exclusive (cns=%s, hostnames=%s)",
+        trust.allowedCommonNames(),
+        trust.allowedHostnames());
+    String listenerKind = isPeer ? "peer" : "client";
+    String flagPrefix = isPeer ? "--peer-" : "--";
+    String scheme = isPeer ? "HTTP" : "http or unix";
+    for (ListenUrl url : urls) {
+      if (url.scheme().usesTls()) {
+        check(
+            tls.serverCertificate().isPresent(),
+            "TLS key/cert (%1$scert-file, %1$skey-file) must be provided for %2$s url %3$s with"
+                + " HTTPS scheme",
+            flagPrefix,
+            listenerKind,
+            url);
+        continue;
+      }
+      if (tls.serverCertificate().isPresent()) {
+        log.atWarn()
+            .addKeyValue(listenerKind + "-url", url)
+            .log(
+                "scheme is {} while key and cert files are present; ignoring key and cert files",
+                scheme);
+      }
+      if (settings.get(isPeer ? PEER_CLIENT_CERT_AUTH : CLIENT_CERT_AUTH)) {
+        log.atWarn()
+            .addKeyValue(listenerKind + "-url", url)
+            .log(
+                "scheme is {} while {}client-cert-auth is enabled; ignoring client cert auth for"
+                    + " this URL",
+                scheme,
+                flagPrefix);
+      }
+    }
+  }
+}

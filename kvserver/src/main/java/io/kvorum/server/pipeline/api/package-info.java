@@ -1,5 +1,0 @@
-/// What the server knows about each RPC apart from its implementation. Start at [RpcTable].
-@NullMarked
-package io.kvorum.server.pipeline.api;
-
-import org.jspecify.annotations.NullMarked;

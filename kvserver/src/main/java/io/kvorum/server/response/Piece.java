@@ -1,0 +1,220 @@
+package io.kvorum.server.response;
+
+import com.google.protobuf.MessageLite;
+import io.kvorum.server.admission.Purpose;
+import io.kvorum.server.admission.Reservation;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// The bytes that a [ResponseSource] contributes in one step, and the memory for them, which is
+/// held until they have been sent. A piece can end anywhere, and can have several messages.
+///
+/// A source that can stop at any byte asks how much [#room] there is, and never waits. A lone
+/// client thus gets megabytes at a time, and each of thousands of slow ones a few kilobytes. A
+/// source that needs a certain amount [waits][#reserve] for it. Whatever exceeds the reservation is
+/// charged to the connection.
+///
+/// One thread at a time fills a piece. The call can end meanwhile.
+public final class Piece {
+  /// What precedes a gRPC message: a flag for compression, and the length.
+  public static final int PREFIX_BYTES = 5;
+
+  /// There is always room for this much. A value is read again for each piece that has a part of
+  /// it, which makes much smaller pieces too expensive.
+  public static final int MIN_BYTES = 8 << 10;
+
+  /// The heap that a queued buffer takes, which dominates for small messages.
+  private static final int BUFFER_OVERHEAD_BYTES = 384;
+
+  /// The bytes of a piece that belong to one message.
+  ///
+  /// @param messageBytes the length of the whole message if it begins here, and otherwise -1. The
+  ///   first buffer then starts with its prefix, and is not shared
+  /// @param keyValues an upper bound on the key-values in the whole message. The JSON gateway needs
+  ///   it to bound the size of a streamed message that is not all in this part
+  public record Part(int messageBytes, long keyValues, List<ByteBuf> buffers) {
+    public boolean beginsMessage() {
+      return messageBytes >= 0;
+    }
+
+    public int sizeBytes() {
+      int bytes = 0;
+      for (ByteBuf buffer : buffers) {
+        bytes += buffer.readableBytes();
+      }
+      return bytes;
+    }
+  }
+
+  /// Bytes that were encoded before their place in the piece was known.
+  public static final class Ahead {
+    private final List<ByteBuf> buffers;
+
+    private Ahead(List<ByteBuf> buffers) {
+      this.buffers = buffers;
+    }
+  }
+
+  private final ResponseStream stream;
+  private final List<Part> parts = new ArrayList<>(1);
+  private final List<Ahead> ahead = new ArrayList<>(0);
+  private Runnable afterSent = () -> {};
+
+  // These are guarded by `this`.
+  private @Nullable Reservation reservation;
+  private long reservedBytes;
+  private long allocatedBytes;
+  private long chargedBytes;
+  private boolean isCanceled;
+
+  Piece(ResponseStream stream) {
+    this.stream = stream;
+  }
+
+  /// Returns how many of `wantedBytes` can be added, after taking spare memory for them.
+  public synchronized long room(long wantedBytes) {
+    if (allocatedBytes + wantedBytes > Math.max(reservedBytes, MIN_BYTES) && !isCanceled) {
+      if (reservation == null) {
+        reservation = stream.account().reserve(Purpose.RESPONSE, 0, () -> {}, stream::preempt);
+      }
+      resize(allocatedBytes + wantedBytes);
+    }
+    return Math.clamp(Math.max(reservedBytes, MIN_BYTES) - allocatedBytes, 0, wantedBytes);
+  }
+
+  /// Waits fairly for memory, of which the piece later keeps only what it has used. Must be called
+  /// first, on the event loop. The result completes on any thread, or never if the call ends.
+  public synchronized CompletableFuture<Void> reserve(long bytes) {
+    CompletableFuture<Void> granted = new CompletableFuture<>();
+    reservedBytes = bytes;
+    reservation =
+        stream
+            .account()
+            .reserve(Purpose.RESPONSE, bytes, () -> granted.complete(null), stream::preempt);
+    return granted;
+  }
+
+  /// Adds a whole message.
+  public void add(MessageLite message) {
+    int length = message.getSerializedSize();
+    beginMessage(length, 0, length, message::writeTo);
+  }
+
+  /// Begins a message with its first `length` bytes.
+  ///
+  /// @param keyValues see [Part]
+  public void beginMessage(int messageBytes, long keyValues, int length, Encoder encoder) {
+    List<ByteBuf> buffers =
+        allocate(
+            PREFIX_BYTES + length,
+            out -> {
+              out.writeRawByte(0);
+              out.writeFixed32NoTag(Integer.reverseBytes(messageBytes)); // big-endian
+              encoder.writeTo(out);
+            });
+    parts.add(new Part(messageBytes, keyValues, buffers));
+  }
+
+  /// Continues the message with `length` bytes.
+  public void append(int length, Encoder encoder) {
+    buffers().addAll(allocate(length, encoder));
+  }
+
+  /// Encodes bytes that will be [appended][#append(Ahead)] to this piece later, or not at all.
+  public Ahead encodeAhead(int length, Encoder encoder) {
+    ahead.add(new Ahead(allocate(length, encoder)));
+    return ahead.getLast();
+  }
+
+  public void append(Ahead bytes) {
+    buffers().addAll(bytes.buffers);
+    bytes.buffers.clear();
+  }
+
+  /// Continues the message with bytes whose memory the source has reserved itself. It must keep
+  /// that until the piece [has been sent][#afterSent]. The bytes are not copied.
+  public void appendReserved(ByteBuf bytes, int offset, int length) {
+    for (int done = 0; done < length; done += NetworkBuffers.BLOCK_BYTES) {
+      buffers()
+          .add(
+              bytes.retainedSlice(
+                  offset + done, Math.min(length - done, NetworkBuffers.BLOCK_BYTES)));
+    }
+  }
+
+  /// See [#appendReserved(ByteBuf, int, int)].
+  public void appendReserved(byte[] bytes) {
+    ByteBuf buffer = Unpooled.wrappedBuffer(bytes);
+    appendReserved(buffer, 0, bytes.length);
+    buffer.release();
+  }
+
+  /// Sets the action that runs on the event loop once the piece has been sent or discarded.
+  public void afterSent(Runnable action) {
+    afterSent = action;
+  }
+
+  private List<ByteBuf> buffers() {
+    if (parts.isEmpty()) {
+      parts.add(new Part(-1, 0, new ArrayList<>()));
+    }
+    return parts.getLast().buffers();
+  }
+
+  private List<ByteBuf> allocate(int length, Encoder encoder) {
+    synchronized (this) {
+      allocatedBytes += length + BUFFER_OVERHEAD_BYTES;
+      charge(allocatedBytes - reservedBytes);
+    }
+    return NetworkBuffers.encode(length, encoder);
+  }
+
+  private void resize(long bytes) {
+    if (reservation != null) {
+      reservedBytes = reservation.resize(bytes);
+      if (reservedBytes == 0) {
+        reservation.release();
+        reservation = null;
+      }
+    }
+  }
+
+  private void charge(long bytes) {
+    long charge = Math.max(0, bytes);
+    if (charge != chargedBytes) {
+      stream.account().connection().chargeBuffer(charge - chargedBytes);
+      chargedBytes = charge;
+    }
+  }
+
+  /// Gives back the memory that has not been used. A source calls this before it waits.
+  public synchronized void trim() {
+    resize(allocatedBytes);
+    charge(allocatedBytes - reservedBytes);
+  }
+
+  List<Part> parts() {
+    return parts;
+  }
+
+  /// Stops waiting for memory, because the call has ended while the piece is being filled.
+  synchronized void cancel() {
+    isCanceled = true;
+    trim();
+  }
+
+  /// Releases the memory, and the buffers of the parts that have not been removed.
+  void release() {
+    parts.forEach(part -> part.buffers().forEach(ByteBuf::release));
+    ahead.forEach(bytes -> bytes.buffers.forEach(ByteBuf::release));
+    synchronized (this) {
+      resize(0);
+      charge(0);
+    }
+    afterSent.run();
+  }
+}

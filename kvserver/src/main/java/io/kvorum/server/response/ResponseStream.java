@@ -1,0 +1,116 @@
+package io.kvorum.server.response;
+
+import io.grpc.Context;
+import io.grpc.Status;
+import io.grpc.StreamTracer;
+import io.kvorum.server.admission.CallAccount;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Executor;
+import java.util.function.IntConsumer;
+
+/// The transport's end of one call, to which a [ResponseSender] writes. Confined to the call's
+/// event loop, unless a method says otherwise.
+///
+/// The bytes of a message bypass the call's interceptors, which must still be able to count,
+/// authorize, or drop it. So the sender first *announces* the message, by sending them a
+/// placeholder. The transport's `ServerCall` receives that last, and [takes][#takeAnnouncement] it
+/// instead of sending it.
+public abstract class ResponseStream {
+  private static final Context.Key<ResponseStream> KEY = Context.key("kvorum-stream");
+
+  private boolean isAnnouncing;
+  private volatile boolean isApplied;
+  private final List<StreamTracer> tracers = new ArrayList<>(2);
+
+  /// Returns the stream of the current call.
+  public static ResponseStream current() {
+    return Objects.requireNonNull(KEY.get(), "not in the context of a call");
+  }
+
+  /// Returns a context for this stream's call.
+  public final Context addTo(Context context) {
+    return context.withValues(KEY, this, CallAccount.KEY, account());
+  }
+
+  /// Returns the account that the call is charged to. Thread-safe.
+  public abstract CallAccount account();
+
+  /// Returns the call's event loop. Thread-safe.
+  public abstract Executor loop();
+
+  /// Writes the next bytes of a message, subject to flow control, and releases their buffers.
+  ///
+  /// @param onDone is told the number of bytes whenever some have been sent, or discarded because
+  ///   the stream has closed
+  protected abstract void write(Piece.Part part, IntConsumer onDone);
+
+  /// Ends the call at once, discards unsent data, and cancels its handler.
+  ///
+  /// @param status what the client receives, if it can still be reached
+  protected abstract void abort(Status status);
+
+  protected boolean isFinished() {
+    return account().isFinished();
+  }
+
+  /// Ends the call even if its client is not reading, unless it has finished. Thread-safe.
+  public final void interrupt(Interruption cause) {
+    loop()
+        .execute(
+            () -> {
+              if (!isFinished()) {
+                account().recordRefusal(cause.reason);
+                abort(toClientStatus(cause.status()));
+              }
+            });
+  }
+
+  /// Ends the call, because what it holds is needed for other clients. Thread-safe.
+  public final void preempt() {
+    interrupt(Interruption.PREEMPTED);
+  }
+
+  /// Records that the request has taken effect, which any later error then says. Thread-safe.
+  public final void markApplied() {
+    isApplied = true;
+  }
+
+  /// Returns the status for a failure. Once the request has taken effect, it has a code that
+  /// clients cannot mistake for a rejection. Thread-safe.
+  public final Status toClientStatus(Status failure) {
+    return isApplied
+        ? Status.UNAVAILABLE.withDescription(
+            "kvorum: the request took effect, but its response failed: " + failure.getDescription())
+        : failure;
+  }
+
+  /// Has a call's tracer told the size of each announced message, as gRPC does for the others.
+  public static void trace(Context call, StreamTracer tracer) {
+    ResponseStream stream = KEY.get(call);
+    if (stream != null) {
+      stream.tracers.add(tracer);
+    }
+  }
+
+  /// Returns whether the placeholder has reached the transport.
+  final boolean announce(int messageBytes, Runnable sendPlaceholder) {
+    isAnnouncing = true;
+    sendPlaceholder.run();
+    boolean hasArrived = !isAnnouncing;
+    isAnnouncing = false;
+    if (hasArrived) {
+      tracers.forEach(tracer -> tracer.outboundWireSize(messageBytes));
+    }
+    return hasArrived;
+  }
+
+  /// Returns whether the message that the transport's call has just been given is a placeholder. A
+  /// call without a sender may ask from any thread.
+  public final boolean takeAnnouncement() {
+    boolean isPlaceholder = isAnnouncing;
+    isAnnouncing = false;
+    return isPlaceholder;
+  }
+}

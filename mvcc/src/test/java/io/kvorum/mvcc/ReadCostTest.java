@@ -1,0 +1,190 @@
+package io.kvorum.mvcc;
+
+import static io.kvorum.mvcc.TestStore.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.rocks.ReadLimit;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.function.ObjIntConsumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Pins what the cost of a read may grow with (spec/mvcc.md §14). Each read must stay within the
+/// same number of rows and bytes at two sizes of everything else.
+class ReadCostTest {
+  private static final int PAGE = 100;
+  private static final String LARGE_VALUE = "v".repeat(4_000);
+  private static final KeyRange PODS = KeyRange.prefix(bytes("pod/"));
+
+  private TestStore store;
+
+  @BeforeEach
+  void open(@TempDir Path directory) {
+    store = TestStore.in(directory);
+  }
+
+  @AfterEach
+  void close() {
+    store.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2_000, 20_000})
+  void pagesAtAPastRevision_besideOtherWrites_readOnlyTheirKeys(int size) {
+    putEach(size, i -> "pod/%06d".formatted(i), "v");
+    long revision = store.store().currentRevision();
+    putEach(size / 2, i -> i % 100 == 0 ? "pod/%06d-new".formatted(i) : "other/" + i, "v");
+    RangeResult page = store.range(RangeQuery.all(PODS).withLimit(PAGE), revision);
+
+    for (int listed = PAGE; page.more(); listed += PAGE) {
+      RangeQuery next = RangeQuery.all(PODS.after(page.kvs().getLast().key())).withLimit(PAGE);
+      page = within(3 * PAGE, 20_000, txn -> txn.range(next, revision));
+
+      assertThat(page.count()).isEqualTo(size - listed);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2_000, 20_000})
+  void historyOfQuietKeys_besideOtherWrites_readsOnlyTheirChanges(int size) {
+    putEach(20, i -> "pod/" + i, "v");
+    long from = store.store().currentRevision() + 1;
+    putEach(size, i -> i % (size / 4) == 7 ? "pod/1" : "other/" + i % 500, LARGE_VALUE);
+    store.delete("pod/2");
+
+    HistorySlice slice =
+        within(600, 100_000, txn -> txn.history(RangeSet.of(List.of(PODS)), from, 1_000, 4 << 20));
+
+    assertThat(slice.changes()).hasSize(5);
+    assertThat(slice.nextRevision()).isEqualTo(store.store().currentRevision() + 1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {500, 5_000})
+  void historyOfManyQuietKeys_besideLargeValues_loadsNoneOfThose(int size) {
+    putEach(10_000, i -> "pod/" + i, "v");
+    long from = store.store().currentRevision() + 1;
+    putEach(size, i -> "other/" + i % 50, LARGE_VALUE);
+
+    HistorySlice slice =
+        within(
+            3 * size,
+            200L * size,
+            txn -> txn.history(RangeSet.of(List.of(PODS)), from, 1_000, 4 << 20));
+
+    assertThat(slice).isEqualTo(new HistorySlice(List.of(), from + size));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {20_000, 100_000})
+  void pageAtAPastRevision_afterKeysHaveBeenDeletedAndCompacted_skipsNoneOfThem(int size) {
+    putEach(size, i -> "pod/%06d".formatted(i), "v");
+    store.store().flush();
+    inBatches(size, (txn, i) -> txn.deleteRange(TestStore.single("pod/%06d".formatted(i))));
+    store.put("pod/live", "v");
+    store.compact(store.store().currentRevision());
+    store.compactPhysically();
+    long revision = store.store().currentRevision();
+    store.put("other", "v");
+    store.delete("other");
+
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .pollInSameThread()
+        .ignoreException(ReadLimit.ExceededException.class)
+        .until(() -> within(10, 1_000, txn -> txn.count(PODS, revision)) == 1);
+  }
+
+  /// The reads that depend on the history before them, or that choose between two methods.
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4})
+  void randomChanges_pagesAndHistoriesOfRandomRanges_equalThePlainReads(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    // Most changes are to a few keys, so that some ranges are quiet and others are not.
+    IntFunction<ByteString> key =
+        unused -> bytes("k%03d".formatted(random.nextInt(random.nextInt(30) == 0 ? 400 : 10)));
+    inBatches(
+        5_000,
+        (txn, i) -> {
+          do {
+            if (random.nextInt(4) == 0) {
+              txn.deleteRange(KeyRange.single(key.apply(i)));
+            } else {
+              txn.put(key.apply(i), bytes(random.nextInt(50) == 0 ? LARGE_VALUE : "v" + i), 0);
+            }
+          } while (random.nextInt(5) == 0);
+        });
+    long compacted = random.nextInt(2, 1_000);
+    store.compact(compacted);
+    store.compactPhysically();
+
+    for (int round = 0; round < 50; round++) {
+      long revision = random.nextLong(compacted, round % 2 == 0 ? compacted + 2 : 3_000);
+      List<KeyRange> ranges =
+          Stream.generate(() -> randomRange(random)).limit(random.nextInt(1, 4)).toList();
+      assertThat(historyOf(RangeSet.of(ranges), revision, random))
+          .isEqualTo(NaiveStore.only(ranges, store.history(revision).changes()));
+      for (int start = 0; start < 400; start += random.nextInt(60)) {
+        KeyRange rest = new KeyRange(bytes("k%03d".formatted(start)), ranges.getFirst().end());
+        assertThat(store.range(RangeQuery.all(rest).withLimit(1), revision).count())
+            .isEqualTo(store.range(RangeQuery.all(rest), revision).kvs().size());
+      }
+    }
+  }
+
+  private static KeyRange randomRange(SplittableRandom random) {
+    int start = random.nextInt(400);
+    ByteString end = bytes("k%03d".formatted(start + random.nextInt(40)));
+    return new KeyRange(
+        bytes("k%03d".formatted(start)),
+        random.nextInt(8) == 0 ? Optional.empty() : Optional.of(end));
+  }
+
+  private List<ChangeSet> historyOf(RangeSet keys, long from, SplittableRandom random) {
+    List<ChangeSet> changes = new ArrayList<>();
+    try (ReadTxn txn = store.store().read()) {
+      for (long next = from; next <= txn.currentRevision(); ) {
+        HistorySlice slice =
+            txn.history(keys, next, random.nextInt(1, 40), random.nextInt(1, 20_000));
+        changes.addAll(slice.changes());
+        next = slice.nextRevision();
+      }
+    }
+    return changes;
+  }
+
+  /// Runs a read that fails if it exceeds the limits, or steps over many of RocksDB's tombstones.
+  private <T> T within(int rows, long bytes, Function<ReadTxn, T> read) {
+    try (ReadTxn txn = store.store().read()) {
+      txn.setLimit(new ReadLimit(ReadLimit.Tier.DISK, rows, bytes, 10_000));
+      return read.apply(txn);
+    }
+  }
+
+  private void putEach(int count, IntFunction<String> key, String value) {
+    inBatches(count, (txn, i) -> txn.put(bytes(key.apply(i)), bytes(value), 0));
+  }
+
+  /// Runs `count` commands, each with a revision of its own.
+  private void inBatches(int count, ObjIntConsumer<WriteTxn> command) {
+    for (int first = 0; first < count; first += 500) {
+      IntStream indexes = IntStream.range(first, Math.min(count, first + 500));
+      store.apply(
+          batch -> indexes.forEach(i -> TestStore.write(batch, txn -> command.accept(txn, i))));
+    }
+  }
+}
