@@ -6,7 +6,7 @@ groups:
     rules:
       - alert: KvorumMemberDown
         expr: up{job=~".*(etcd|kvorum).*"} == 0
-        for: 20m
+        for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} is unreachable.'
@@ -25,7 +25,7 @@ groups:
       - alert: KvorumNoFailureTolerance
         # The highest value counts, because a member that is cut off underestimates it. One or two voters never tolerate a failure.
         expr: max without (instance, pod) (kvorum_cluster_failure_tolerance) < 1 and max without (instance, pod) (kvorum_cluster_voters) > 2
-        for: 15m
+        for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.job }} cannot tolerate the failure of another member.'
@@ -62,7 +62,7 @@ groups:
 
       - alert: KvorumPeerUnreachable
         expr: etcd_network_active_peers == 0 and etcd_network_known_peers == 1
-        for: 20m
+        for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} has no connection to member {{ $labels.Remote }}.'

@@ -9,13 +9,13 @@ tests:
     input_series:
       - {series: 'up{job="half-of-etcd", instance="down"}', values: '0x90'}
       - {series: 'up{job="half-of-etcd", instance="up"}', values: '1x90'}
-      - {series: 'up{job="kvorum", instance="restarting"}', values: '1x80 0x10'}
+      - {series: 'up{job="kvorum", instance="restarting"}', values: '1x85 0x4'}
       - {series: 'up{job="kvorum", instance="up-1"}', values: '1x90'}
       - {series: 'up{job="kvorum", instance="up-2"}', values: '1x90'}
       - {series: 'up{job="web", instance="not-ours"}', values: '0x90'}
       - {series: 'kvorum_cluster_failure_tolerance{job="degraded", instance="n1"}', values: '0x90'}
       - {series: 'kvorum_cluster_voters{job="degraded", instance="n1"}', values: '3x90'}
-      - {series: 'kvorum_cluster_failure_tolerance{job="restarting", instance="n1"}', values: '1x79 0x10'}
+      - {series: 'kvorum_cluster_failure_tolerance{job="restarting", instance="n1"}', values: '1x85 0x4'}
       - {series: 'kvorum_cluster_voters{job="restarting", instance="n1"}', values: '3x90'}
       - {series: 'kvorum_cluster_failure_tolerance{job="one-cut-off", instance="n1"}', values: '1x90'}
       - {series: 'kvorum_cluster_failure_tolerance{job="one-cut-off", instance="n2"}', values: '-2x90'}
@@ -245,3 +245,21 @@ tests:
           - {labels: '{alertname="KvorumRestarts", severity="warning", instance="crashing"}', value: 1}
           - {labels: '{alertname="KvorumNativeMemory", severity="warning", instance="swollen"}', value: 1}
           - {labels: '{alertname="KvorumFilesRunOut", severity="warning", instance="crowded"}', value: 1}
+
+  # A member has been away for nine minutes, so the alerts reach someone within ten.
+  - interval: 1m
+    input_series:
+      - {series: 'up{job="kvorum", instance="away"}', values: '1x10 0x9'}
+      - {series: 'up{job="kvorum", instance="n1"}', values: '1x20'}
+      - {series: 'up{job="kvorum", instance="n2"}', values: '1x20'}
+      - {series: 'etcd_network_active_peers{instance="n1", Remote="b"}', values: '1x10 0x9'}
+      - {series: 'etcd_network_known_peers{instance="n1", Remote="b"}', values: '1x20'}
+      - {series: 'kvorum_cluster_failure_tolerance{job="kvorum", instance="n1"}', values: '1x10 0x9'}
+      - {series: 'kvorum_cluster_voters{job="kvorum", instance="n1"}', values: '3x20'}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="KvorumMemberDown", instance="away"}', value: 1}
+          - {labels: '{alertname="KvorumPeerUnreachable", instance="n1"}', value: 1}
+          - {labels: '{alertname="KvorumNoFailureTolerance"}', value: 1}

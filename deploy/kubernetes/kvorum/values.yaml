@@ -34,7 +34,8 @@ archive:
   credentialsSecret: ""
   # The interval between uploads of changes. 0 archives only base backups.
   interval: 1s
-  # The interval between base backups, and how many to retain.
+  # The interval between base backups, and how many to retain. For a large store, set 0 and 24: bases then follow the changes,
+  # and a day is retained.
   baseInterval: 4h
   keep: 6
 
