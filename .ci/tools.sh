@@ -53,7 +53,7 @@ install_full_tools() {
     target/python/bin/python3 -m pip install -q grpcio grpcio-tools
   fi
   # The tests of the archive need an S3 server, and the stock tool that decrypts its objects.
-  { command -v weed && command -v age; } >/dev/null || install_from_conda archive-tools seaweedfs=4.18 age
+  { command -v weed && command -v age && command -v zstd; } >/dev/null || install_from_conda archive-tools seaweedfs=4.18 age zstd
 }
 
 install_release_tools() {
