@@ -84,6 +84,7 @@ nav:
       - reference/etcd.md
       - reference/compatibility.md
       - reference/flags.md
+      - reference/metrics.md
       - reference/cli.md
       - reference/limits.md
       - reference/performance.md
@@ -107,9 +108,6 @@ nav:
       - RELEASING.md
       - Testing:
           - Overview: internals/testing.md
-          - evidence/simulation.md
-          - evidence/mutants.md
-          - evidence/nemesis.md
-          - evidence/soak.md
-          - evidence/etcd-tests.md
+          - internals/simulators.md
+          - internals/faults.md
           - internals/raft-driver.md
