@@ -1,14 +1,14 @@
 package io.kvorum.server;
 
 import static io.kvorum.server.KvorumServer.CLOCK;
-import static io.kvorum.server.config.Settings.BCRYPT_COST;
-import static io.kvorum.server.config.Settings.CLIENT_CERT_AUTH;
-import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
-import static io.kvorum.server.config.Settings.ETCD_VERSION;
-import static io.kvorum.server.config.Settings.FEATURE_GATES;
-import static io.kvorum.server.config.Settings.MAX_KEY_BYTES;
-import static io.kvorum.server.config.Settings.MAX_TXN_OPS;
-import static io.kvorum.server.config.Settings.WRITE_THROTTLE;
+import static io.kvorum.server.config.AuthSettings.BCRYPT_COST;
+import static io.kvorum.server.config.GeneralSettings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.GeneralSettings.FEATURE_GATES;
+import static io.kvorum.server.config.GeneralSettings.MAX_TXN_OPS;
+import static io.kvorum.server.config.KvorumSettings.ETCD_VERSION;
+import static io.kvorum.server.config.KvorumSettings.MAX_KEY_BYTES;
+import static io.kvorum.server.config.KvorumSettings.WRITE_THROTTLE;
+import static io.kvorum.server.config.SecuritySettings.CLIENT_CERT_AUTH;
 import static io.kvorum.server.member.MemberThreads.SLOW_TICK_MILLIS;
 import static io.kvorum.server.member.MemberThreads.TICK_MILLIS;
 

@@ -1,9 +1,9 @@
 package io.kvorum.server;
 
-import static io.kvorum.server.config.Settings.ENABLE_DISTRIBUTED_TRACING;
-import static io.kvorum.server.config.Settings.ETCD_VERSION;
-import static io.kvorum.server.config.Settings.SNAPSHOT_CATCHUP_ENTRIES;
-import static io.kvorum.server.config.Settings.SNAPSHOT_COUNT;
+import static io.kvorum.server.config.GeneralSettings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.kvorum.server.config.GeneralSettings.SNAPSHOT_COUNT;
+import static io.kvorum.server.config.KvorumSettings.ETCD_VERSION;
+import static io.kvorum.server.config.ObservabilitySettings.ENABLE_DISTRIBUTED_TRACING;
 import static java.util.Objects.requireNonNull;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;

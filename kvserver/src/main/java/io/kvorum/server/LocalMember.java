@@ -1,16 +1,16 @@
 package io.kvorum.server;
 
 import static io.kvorum.server.KvorumServer.CLOCK;
-import static io.kvorum.server.config.Settings.AUDIT_LOG;
-import static io.kvorum.server.config.Settings.AUTO_DISARM_NOSPACE;
-import static io.kvorum.server.config.Settings.BOOTSTRAP_MARKER;
-import static io.kvorum.server.config.Settings.CLIENT_CERT_AUTH;
-import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
-import static io.kvorum.server.config.Settings.ETCD_VERSION;
-import static io.kvorum.server.config.Settings.FEATURE_GATES;
-import static io.kvorum.server.config.Settings.MAX_LEARNERS;
-import static io.kvorum.server.config.Settings.RESERVE_DISK_SPACE;
-import static io.kvorum.server.config.Settings.STRICT_RECONFIG_CHECK;
+import static io.kvorum.server.config.ClusteringSettings.MAX_LEARNERS;
+import static io.kvorum.server.config.ClusteringSettings.STRICT_RECONFIG_CHECK;
+import static io.kvorum.server.config.GeneralSettings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.GeneralSettings.FEATURE_GATES;
+import static io.kvorum.server.config.KvorumSettings.AUDIT_LOG;
+import static io.kvorum.server.config.KvorumSettings.AUTO_DISARM_NOSPACE;
+import static io.kvorum.server.config.KvorumSettings.BOOTSTRAP_MARKER;
+import static io.kvorum.server.config.KvorumSettings.ETCD_VERSION;
+import static io.kvorum.server.config.KvorumSettings.RESERVE_DISK_SPACE;
+import static io.kvorum.server.config.SecuritySettings.CLIENT_CERT_AUTH;
 import static io.kvorum.server.member.MemberThreads.SLOW_TICK_MILLIS;
 import static io.kvorum.server.member.MemberThreads.TICK_MILLIS;
 

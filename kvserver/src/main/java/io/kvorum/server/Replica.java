@@ -1,10 +1,10 @@
 package io.kvorum.server;
 
-import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
-import static io.kvorum.server.config.Settings.HEARTBEAT_INTERVAL;
-import static io.kvorum.server.config.Settings.PRE_VOTE;
-import static io.kvorum.server.config.Settings.SNAPSHOT_CATCHUP_ENTRIES;
-import static io.kvorum.server.config.Settings.SNAPSHOT_COUNT;
+import static io.kvorum.server.config.ClusteringSettings.PRE_VOTE;
+import static io.kvorum.server.config.GeneralSettings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.GeneralSettings.HEARTBEAT_INTERVAL;
+import static io.kvorum.server.config.GeneralSettings.SNAPSHOT_CATCHUP_ENTRIES;
+import static io.kvorum.server.config.GeneralSettings.SNAPSHOT_COUNT;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import com.google.protobuf.ByteString;

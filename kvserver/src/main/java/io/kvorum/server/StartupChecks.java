@@ -1,8 +1,8 @@
 package io.kvorum.server;
 
-import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
-import static io.kvorum.server.config.Settings.FEATURE_GATES;
-import static io.kvorum.server.config.Settings.HEARTBEAT_INTERVAL;
+import static io.kvorum.server.config.GeneralSettings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.GeneralSettings.FEATURE_GATES;
+import static io.kvorum.server.config.GeneralSettings.HEARTBEAT_INTERVAL;
 
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;

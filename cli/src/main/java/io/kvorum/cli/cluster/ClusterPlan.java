@@ -6,9 +6,9 @@ import io.kvorum.admin.AdminFeature;
 import io.kvorum.cli.config.CommandLine;
 import io.kvorum.cli.config.ServerFlags;
 import io.kvorum.cli.output.Suggestions;
+import io.kvorum.server.config.SecuritySettings;
 import io.kvorum.server.config.Setting;
 import io.kvorum.server.config.SettingValues;
-import io.kvorum.server.config.Settings;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -100,10 +100,12 @@ record ClusterPlan(
     return new ClusterPlan(
         membersAt(
             ports,
-            scheme(settings.get(Settings.CERT_FILE).isPresent() || settings.get(Settings.AUTO_TLS)),
             scheme(
-                settings.get(Settings.PEER_CERT_FILE).isPresent()
-                    || settings.get(Settings.PEER_AUTO_TLS))),
+                settings.get(SecuritySettings.CERT_FILE).isPresent()
+                    || settings.get(SecuritySettings.AUTO_TLS)),
+            scheme(
+                settings.get(SecuritySettings.PEER_CERT_FILE).isPresent()
+                    || settings.get(SecuritySettings.PEER_AUTO_TLS))),
         directory,
         serverFlags,
         AdminFeature.hasConsole(settings));

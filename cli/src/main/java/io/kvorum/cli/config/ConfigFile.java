@@ -1,7 +1,7 @@
 package io.kvorum.cli.config;
 
-import static io.kvorum.server.config.Settings.ADVERTISE_CLIENT_URLS;
-import static io.kvorum.server.config.Settings.SELF_SIGNED_CERT_VALIDITY;
+import static io.kvorum.server.config.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.kvorum.server.config.SecuritySettings.SELF_SIGNED_CERT_VALIDITY;
 import static java.util.Map.entry;
 import static java.util.stream.Collectors.joining;
 

@@ -1,5 +1,7 @@
 package io.kvorum.cli.config;
 
+import io.kvorum.server.config.GeneralSettings;
+import io.kvorum.server.config.SecuritySettings;
 import io.kvorum.server.config.Setting;
 import io.kvorum.server.config.SettingValues;
 import io.kvorum.server.config.Settings;
@@ -29,7 +31,8 @@ final class IgnoredFlags {
       String variable = Environment.variableOf(setting);
       // Images and unit files export a data directory as a default, which the file can override.
       boolean isOverridden =
-          setting.equals(Settings.DATA_DIR) && file.get(Settings.DATA_DIR).isPresent();
+          setting.equals(GeneralSettings.DATA_DIR)
+              && file.get(GeneralSettings.DATA_DIR).isPresent();
       if (!isOverridden && isLost(setting, environment.getOrDefault(variable, ""), file)) {
         lost.add(variable);
       }
@@ -44,9 +47,9 @@ final class IgnoredFlags {
 
   /// The flags that begin with `kvorum-` only tune the process, and a wrapper script may add them.
   private static boolean protectsData(Setting<?> setting) {
-    return setting.equals(Settings.DATA_DIR)
-        || setting.equals(Settings.WAL_DIR)
-        || setting.section().equals(Settings.CERT_FILE.section())
+    return setting.equals(GeneralSettings.DATA_DIR)
+        || setting.equals(GeneralSettings.WAL_DIR)
+        || setting.section().equals(SecuritySettings.CERT_FILE.section())
         || (Settings.isKvorumSpecific(setting) && !setting.name().startsWith("kvorum-"));
   }
 

@@ -6,6 +6,8 @@ import static io.kvorum.server.config.SettingType.LIST;
 import static io.kvorum.server.config.SettingType.TEXT;
 
 import io.kvorum.cli.features.Features;
+import io.kvorum.server.config.GeneralSettings;
+import io.kvorum.server.config.ObservabilitySettings;
 import io.kvorum.server.config.Setting;
 import io.kvorum.server.config.SettingTable;
 import io.kvorum.server.config.SettingType;
@@ -15,8 +17,8 @@ import java.util.List;
 /// The settings that concern the process, and that an embedded server therefore lacks. They do not
 /// affect the data, so the members do not compare them.
 final class ProgramSettings {
-  private static final String MEMBER = Settings.NAME.section();
-  private static final String OBSERVABILITY = Settings.LISTEN_METRICS_URLS.section();
+  private static final String MEMBER = GeneralSettings.NAME.section();
+  private static final String OBSERVABILITY = ObservabilitySettings.LISTEN_METRICS_URLS.section();
 
   private static final Setting<String> CONFIG_FILE =
       define(

@@ -1,7 +1,7 @@
 package io.kvorum.cli.config;
 
 import io.kvorum.server.config.ConfigException;
-import io.kvorum.server.config.Settings;
+import io.kvorum.server.config.GeneralSettings;
 import java.io.File;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +27,7 @@ public final class RequestSizeProbe {
     try {
       return ServerFlags.parse(arguments, environment, Optional::empty)
               instanceof CommandLine.Run run
-          ? run.settings().get(Settings.MAX_REQUEST_BYTES)
+          ? run.settings().get(GeneralSettings.MAX_REQUEST_BYTES)
           : 0;
     } catch (ConfigException _) {
       return 0;

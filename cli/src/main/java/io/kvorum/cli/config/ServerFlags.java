@@ -1,15 +1,16 @@
 package io.kvorum.cli.config;
 
-import static io.kvorum.server.config.Settings.ADVERTISE_CLIENT_URLS;
-import static io.kvorum.server.config.Settings.INITIAL_ADVERTISE_PEER_URLS;
-import static io.kvorum.server.config.Settings.LISTEN_CLIENT_URLS;
-import static io.kvorum.server.config.Settings.LISTEN_PEER_URLS;
-import static io.kvorum.server.config.Settings.NAME;
+import static io.kvorum.server.config.ClusteringSettings.ADVERTISE_CLIENT_URLS;
+import static io.kvorum.server.config.ClusteringSettings.INITIAL_ADVERTISE_PEER_URLS;
+import static io.kvorum.server.config.GeneralSettings.LISTEN_CLIENT_URLS;
+import static io.kvorum.server.config.GeneralSettings.LISTEN_PEER_URLS;
+import static io.kvorum.server.config.GeneralSettings.NAME;
 
 import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.ConfigException;
+import io.kvorum.server.config.KvorumSettings;
 import io.kvorum.server.config.Setting;
 import io.kvorum.server.config.SettingValues;
 import io.kvorum.server.config.Settings;
@@ -138,7 +139,8 @@ public final class ServerFlags {
   }
 
   private static String reportedVersion(Map<String, String> values) {
-    return values.getOrDefault(Settings.ETCD_VERSION.name(), Settings.ETCD_VERSION.defaultValue());
+    return values.getOrDefault(
+        KvorumSettings.ETCD_VERSION.name(), KvorumSettings.ETCD_VERSION.defaultValue());
   }
 
   private static CommandLine buildConfig(

@@ -6,25 +6,26 @@ import static io.kvorum.cli.config.ParsedFlags.loggedWarnings;
 import static io.kvorum.cli.config.ParsedFlags.parse;
 import static io.kvorum.cli.config.ParsedFlags.run;
 import static io.kvorum.cli.config.ParsedFlags.warnings;
-import static io.kvorum.server.config.Settings.ENABLE_DISTRIBUTED_TRACING;
-import static io.kvorum.server.config.Settings.ETCD_VERSION;
-import static io.kvorum.server.config.Settings.FEATURE_GATES;
-import static io.kvorum.server.config.Settings.GRPC_KEEPALIVE_INTERVAL;
-import static io.kvorum.server.config.Settings.MAX_CONCURRENT_STREAMS;
-import static io.kvorum.server.config.Settings.MAX_KEY_BYTES;
-import static io.kvorum.server.config.Settings.MAX_TXN_OPS;
-import static io.kvorum.server.config.Settings.UNSAFE_NO_FSYNC;
-import static io.kvorum.server.config.Settings.WARNING_APPLY_DURATION;
-import static io.kvorum.server.config.Settings.WATCH_PROGRESS_NOTIFY_INTERVAL;
+import static io.kvorum.server.config.GeneralSettings.FEATURE_GATES;
+import static io.kvorum.server.config.GeneralSettings.GRPC_KEEPALIVE_INTERVAL;
+import static io.kvorum.server.config.GeneralSettings.MAX_CONCURRENT_STREAMS;
+import static io.kvorum.server.config.GeneralSettings.MAX_TXN_OPS;
+import static io.kvorum.server.config.KvorumSettings.ETCD_VERSION;
+import static io.kvorum.server.config.KvorumSettings.MAX_KEY_BYTES;
+import static io.kvorum.server.config.MaintenanceSettings.UNSAFE_NO_FSYNC;
+import static io.kvorum.server.config.MaintenanceSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
+import static io.kvorum.server.config.ObservabilitySettings.ENABLE_DISTRIBUTED_TRACING;
+import static io.kvorum.server.config.ObservabilitySettings.WARNING_APPLY_DURATION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.server.config.AutoCompaction;
 import io.kvorum.server.config.FeatureGates;
+import io.kvorum.server.config.KvorumSettings;
 import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.SecuritySettings;
 import io.kvorum.server.config.SettingValues;
-import io.kvorum.server.config.Settings;
 import io.kvorum.server.config.TokenKind;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,7 +64,8 @@ class ServerFlagsTest {
 
   @Test
   void emptyHostWhitelist_parsed_allowsNoHostName() {
-    assertThat(config("--host-whitelist=").get(Settings.HOST_WHITELIST)).containsExactly("");
+    assertThat(config("--host-whitelist=").get(SecuritySettings.HOST_WHITELIST))
+        .containsExactly("");
   }
 
   @Test
@@ -277,7 +279,7 @@ class ServerFlagsTest {
                 "KVORUM_JAVA_OPTS", "-Xmx1g"),
             "--name=n1");
 
-    assertThat(ParsedFlags.settings(parsed).get(Settings.CLIENT_CERT_ALLOWED_CN))
+    assertThat(ParsedFlags.settings(parsed).get(KvorumSettings.CLIENT_CERT_ALLOWED_CN))
         .containsExactly("a");
     assertThat(warnings((CommandLine.Run) parsed)).isEmpty();
   }

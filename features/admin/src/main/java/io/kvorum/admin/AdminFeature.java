@@ -8,6 +8,7 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerStreamTracer;
 import io.kvorum.admin.clients.LoadRecorder;
 import io.kvorum.admin.console.ConsoleEndpoint;
+import io.kvorum.server.config.GeneralSettings;
 import io.kvorum.server.config.Setting;
 import io.kvorum.server.config.SettingValues;
 import io.kvorum.server.config.Settings;
@@ -47,7 +48,7 @@ public final class AdminFeature implements Feature {
 
   /// Returns whether a member with these settings serves the web console.
   public static boolean hasConsole(SettingValues settings) {
-    return settings.get(CONSOLE) && settings.get(Settings.ENABLE_GRPC_GATEWAY);
+    return settings.get(CONSOLE) && settings.get(GeneralSettings.ENABLE_GRPC_GATEWAY);
   }
 
   private record Server(LoadRecorder load, boolean hasConsole) implements ServerExtension {

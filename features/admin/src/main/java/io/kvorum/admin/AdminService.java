@@ -37,8 +37,8 @@ import io.kvorum.proto.admin.ShowRequest;
 import io.kvorum.proto.admin.ShowResponse;
 import io.kvorum.proto.admin.TopRequest;
 import io.kvorum.proto.admin.TopResponse;
+import io.kvorum.server.config.GeneralSettings;
 import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.config.Settings;
 import io.kvorum.server.feature.MemberContext;
 import io.kvorum.server.pipeline.ServiceContext;
 import java.time.InstantSource;
@@ -61,7 +61,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
             InstantSource.system(),
             doctor::hasClockDrift,
             config.requestSizes(),
-            config.get(Settings.MAX_TXN_OPS));
+            config.get(GeneralSettings.MAX_TXN_OPS));
     this.purger = new Purger(member);
     this.clients =
         new ClientInspector(

@@ -1,7 +1,7 @@
 package io.kvorum.adoption;
 
-import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER;
-import static io.kvorum.server.config.Settings.MAX_KEY_BYTES;
+import static io.kvorum.server.config.KvorumSettings.MAX_KEY_BYTES;
+import static io.kvorum.server.config.MaintenanceSettings.FORCE_NEW_CLUSTER;
 
 import io.kvorum.adoption.AdoptionPolicy.Peer;
 import io.kvorum.adoption.AdoptionPolicy.Step;

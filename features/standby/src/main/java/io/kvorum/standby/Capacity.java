@@ -2,8 +2,8 @@ package io.kvorum.standby;
 
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.replica.limits.HeapLimits;
+import io.kvorum.server.config.KvorumSettings;
 import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.config.Settings;
 import java.util.OptionalLong;
 
 /// Checks that the source's data fits the standby. Each check throws [StallException] with a
@@ -22,7 +22,7 @@ record Capacity(int maxKeyBytes, int maxRequestBytes, OptionalLong quotaBytes, H
 
   static Capacity of(MemberConfig config) {
     return new Capacity(
-        config.get(Settings.MAX_KEY_BYTES),
+        config.get(KvorumSettings.MAX_KEY_BYTES),
         config.requestSizes().requestBytes(),
         config.quotaBytes(),
         HeapLimits.forCurrentJvm());

@@ -1,13 +1,13 @@
 package io.kvorum.server.config;
 
-import static io.kvorum.server.config.Settings.AUTO_REPAIR;
-import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
-import static io.kvorum.server.config.Settings.ETCD_VERSION;
-import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER;
-import static io.kvorum.server.config.Settings.MAX_REQUEST_BYTES;
-import static io.kvorum.server.config.Settings.NETWORK_MEMORY_BYTES;
-import static io.kvorum.server.config.Settings.QUOTA_BACKEND_BYTES;
-import static io.kvorum.server.config.Settings.READ_MEMORY_BYTES;
+import static io.kvorum.server.config.GeneralSettings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.GeneralSettings.MAX_REQUEST_BYTES;
+import static io.kvorum.server.config.GeneralSettings.QUOTA_BACKEND_BYTES;
+import static io.kvorum.server.config.KvorumSettings.AUTO_REPAIR;
+import static io.kvorum.server.config.KvorumSettings.ETCD_VERSION;
+import static io.kvorum.server.config.KvorumSettings.NETWORK_MEMORY_BYTES;
+import static io.kvorum.server.config.KvorumSettings.READ_MEMORY_BYTES;
+import static io.kvorum.server.config.MaintenanceSettings.FORCE_NEW_CLUSTER;
 import static java.util.Objects.requireNonNull;
 
 import io.kvorum.mvcc.StoreOptions;
@@ -86,23 +86,28 @@ public record MemberConfig(
   /// @param reservedBytes the disk space to leave to features, given the size of the store
   public UndoWindowTrimmer.Limits undoWindow(LongUnaryOperator reservedBytes) {
     long quotaBytes = quotaBytes().orElse(StorageQuota.DEFAULT_BYTES);
-    long maxBytes = get(Settings.UNDO_WINDOW_BYTES);
+    long maxBytes = get(KvorumSettings.UNDO_WINDOW_BYTES);
     return new UndoWindowTrimmer.Limits(
-        get(Settings.UNDO_WINDOW), maxBytes < 0 ? quotaBytes : maxBytes, quotaBytes, reservedBytes);
+        get(KvorumSettings.UNDO_WINDOW),
+        maxBytes < 0 ? quotaBytes : maxBytes,
+        quotaBytes,
+        reservedBytes);
   }
 
   public CheckIntervals checkIntervals() {
     return CheckIntervals.of(
-        get(Settings.DIVERGENCE_CHECK_INTERVAL),
-        get(Settings.SCRUB_INTERVAL),
-        get(Settings.CORRUPT_CHECK_TIME),
-        get(Settings.FEATURE_GATES).isEnabled("CompactHashCheck")
-            ? get(Settings.COMPACT_HASH_CHECK_TIME)
+        get(KvorumSettings.DIVERGENCE_CHECK_INTERVAL),
+        get(KvorumSettings.SCRUB_INTERVAL),
+        get(MaintenanceSettings.CORRUPT_CHECK_TIME),
+        get(GeneralSettings.FEATURE_GATES).isEnabled("CompactHashCheck")
+            ? get(MaintenanceSettings.COMPACT_HASH_CHECK_TIME)
             : Duration.ZERO);
   }
 
   public LogOptions.SyncMode syncMode() {
-    return get(Settings.UNSAFE_NO_FSYNC) ? LogOptions.SyncMode.NEVER : LogOptions.SyncMode.ALWAYS;
+    return get(MaintenanceSettings.UNSAFE_NO_FSYNC)
+        ? LogOptions.SyncMode.NEVER
+        : LogOptions.SyncMode.ALWAYS;
   }
 
   public StoreOptions storeOptions() {
@@ -111,7 +116,7 @@ public record MemberConfig(
         defaults
             .withRecordCacheBytes(
                 HeapLimits.forCurrentJvm().scaleCacheSize(defaults.recordCacheBytes()))
-            .withNativeBudgetBytes(get(Settings.STORAGE_MEMORY_BYTES));
+            .withNativeBudgetBytes(get(KvorumSettings.STORAGE_MEMORY_BYTES));
     return undoWindow(storeBytes -> 0).isEnabled() ? options.withUndoWindow() : options;
   }
 

@@ -88,7 +88,7 @@ public final class SettingValues {
           && !isSet(setting)) {
         input = new Input(name, other.text(), other.items());
       } else if (policy instanceof Policy.ReplacedByGate(var gate)
-          && name.equals(Settings.FEATURE_GATES.name())) {
+          && name.equals(GeneralSettings.FEATURE_GATES.name())) {
         input = Input.of(name, input.text() + "," + gate + "=" + other.text());
       }
     }

@@ -1,8 +1,8 @@
 package io.kvorum.server.health;
 
-import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
-import static io.kvorum.server.config.Settings.LEADER_PRIORITY;
-import static io.kvorum.server.config.Settings.UNSAFE_NO_FSYNC;
+import static io.kvorum.server.config.GeneralSettings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.KvorumSettings.LEADER_PRIORITY;
+import static io.kvorum.server.config.MaintenanceSettings.UNSAFE_NO_FSYNC;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kvorum.mvcc.MvccStore;

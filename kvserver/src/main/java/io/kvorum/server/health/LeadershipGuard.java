@@ -3,8 +3,8 @@ package io.kvorum.server.health;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.LeadershipTransferManager;
+import io.kvorum.server.config.KvorumSettings;
 import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.config.Settings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,7 +27,7 @@ public final class LeadershipGuard {
     this.transfers = transfers;
     this.actions = actions;
     this.policy =
-        new LeadershipPolicy(self.value(), config.get(Settings.RESERVE_DISK_SPACE), nowNanos);
+        new LeadershipPolicy(self.value(), config.get(KvorumSettings.RESERVE_DISK_SPACE), nowNanos);
   }
 
   public void onReports(ClusterReport cluster, long nowNanos) {

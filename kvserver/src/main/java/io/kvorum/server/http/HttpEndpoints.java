@@ -1,8 +1,8 @@
 package io.kvorum.server.http;
 
-import static io.kvorum.server.config.Settings.CORS;
-import static io.kvorum.server.config.Settings.ENABLE_GRPC_GATEWAY;
-import static io.kvorum.server.config.Settings.HOST_WHITELIST;
+import static io.kvorum.server.config.GeneralSettings.ENABLE_GRPC_GATEWAY;
+import static io.kvorum.server.config.SecuritySettings.CORS;
+import static io.kvorum.server.config.SecuritySettings.HOST_WHITELIST;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.replica.membership.ListenUrl;

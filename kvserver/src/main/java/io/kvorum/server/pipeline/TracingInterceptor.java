@@ -1,9 +1,9 @@
 package io.kvorum.server.pipeline;
 
-import static io.kvorum.server.config.Settings.DISTRIBUTED_TRACING_ADDRESS;
-import static io.kvorum.server.config.Settings.DISTRIBUTED_TRACING_INSTANCE_ID;
-import static io.kvorum.server.config.Settings.DISTRIBUTED_TRACING_SAMPLING_RATE;
-import static io.kvorum.server.config.Settings.DISTRIBUTED_TRACING_SERVICE_NAME;
+import static io.kvorum.server.config.ObservabilitySettings.DISTRIBUTED_TRACING_ADDRESS;
+import static io.kvorum.server.config.ObservabilitySettings.DISTRIBUTED_TRACING_INSTANCE_ID;
+import static io.kvorum.server.config.ObservabilitySettings.DISTRIBUTED_TRACING_SAMPLING_RATE;
+import static io.kvorum.server.config.ObservabilitySettings.DISTRIBUTED_TRACING_SERVICE_NAME;
 
 import io.grpc.Context;
 import io.grpc.Contexts;

@@ -1,7 +1,7 @@
 package io.kvorum.server.health.metrics;
 
-import static io.kvorum.server.config.Settings.METRICS;
-import static io.kvorum.server.config.Settings.WARNING_UNARY_REQUEST_DURATION;
+import static io.kvorum.server.config.ObservabilitySettings.METRICS;
+import static io.kvorum.server.config.ObservabilitySettings.WARNING_UNARY_REQUEST_DURATION;
 
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.health.HealthRecorder;

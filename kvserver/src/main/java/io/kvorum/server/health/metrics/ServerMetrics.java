@@ -1,6 +1,6 @@
 package io.kvorum.server.health.metrics;
 
-import static io.kvorum.server.config.Settings.WARNING_APPLY_DURATION;
+import static io.kvorum.server.config.ObservabilitySettings.WARNING_APPLY_DURATION;
 
 import io.grpc.ServerStreamTracer;
 import io.kvorum.raft.log.LogOptions;

@@ -1,6 +1,6 @@
 package io.kvorum.server.member.bootstrap;
 
-import static io.kvorum.server.config.Settings.BOOTSTRAP_MARKER;
+import static io.kvorum.server.config.KvorumSettings.BOOTSTRAP_MARKER;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static java.util.Objects.requireNonNull;

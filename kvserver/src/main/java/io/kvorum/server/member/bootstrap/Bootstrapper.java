@@ -1,8 +1,8 @@
 package io.kvorum.server.member.bootstrap;
 
-import static io.kvorum.server.config.Settings.ETCD_VERSION;
-import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER;
-import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER_BUMP;
+import static io.kvorum.server.config.KvorumSettings.ETCD_VERSION;
+import static io.kvorum.server.config.KvorumSettings.FORCE_NEW_CLUSTER_BUMP;
+import static io.kvorum.server.config.MaintenanceSettings.FORCE_NEW_CLUSTER;
 
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.raft.log.LogOptions;

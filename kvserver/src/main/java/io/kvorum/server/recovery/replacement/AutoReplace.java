@@ -1,6 +1,6 @@
 package io.kvorum.server.recovery.replacement;
 
-import static io.kvorum.server.config.Settings.FORCE_NEW_CLUSTER;
+import static io.kvorum.server.config.MaintenanceSettings.FORCE_NEW_CLUSTER;
 
 import io.kvorum.common.DirectoryPin;
 import io.kvorum.common.ErrorMessages;

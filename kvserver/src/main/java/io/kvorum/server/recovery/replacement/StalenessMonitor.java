@@ -1,6 +1,6 @@
 package io.kvorum.server.recovery.replacement;
 
-import static io.kvorum.server.config.Settings.ELECTION_TIMEOUT;
+import static io.kvorum.server.config.GeneralSettings.ELECTION_TIMEOUT;
 
 import io.kvorum.common.Threads;
 import io.kvorum.replica.membership.PeerReports;

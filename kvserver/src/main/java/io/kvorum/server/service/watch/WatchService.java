@@ -1,6 +1,6 @@
 package io.kvorum.server.service.watch;
 
-import static io.kvorum.server.config.Settings.WATCH_PROGRESS_NOTIFY_INTERVAL;
+import static io.kvorum.server.config.MaintenanceSettings.WATCH_PROGRESS_NOTIFY_INTERVAL;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;

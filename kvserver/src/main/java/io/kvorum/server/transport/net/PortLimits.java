@@ -1,11 +1,11 @@
 package io.kvorum.server.transport.net;
 
-import static io.kvorum.server.config.Settings.GRPC_KEEPALIVE_INTERVAL;
-import static io.kvorum.server.config.Settings.GRPC_KEEPALIVE_MIN_TIME;
-import static io.kvorum.server.config.Settings.GRPC_KEEPALIVE_TIMEOUT;
-import static io.kvorum.server.config.Settings.MAX_CONCURRENT_STREAMS;
-import static io.kvorum.server.config.Settings.MAX_CONNECTIONS;
-import static io.kvorum.server.config.Settings.SOCKET_REUSE_PORT;
+import static io.kvorum.server.config.GeneralSettings.GRPC_KEEPALIVE_INTERVAL;
+import static io.kvorum.server.config.GeneralSettings.GRPC_KEEPALIVE_MIN_TIME;
+import static io.kvorum.server.config.GeneralSettings.GRPC_KEEPALIVE_TIMEOUT;
+import static io.kvorum.server.config.GeneralSettings.MAX_CONCURRENT_STREAMS;
+import static io.kvorum.server.config.GeneralSettings.SOCKET_REUSE_PORT;
+import static io.kvorum.server.config.KvorumSettings.MAX_CONNECTIONS;
 import static io.netty.handler.codec.http2.Http2Headers.PseudoHeaderName.hasPseudoHeaderFormat;
 
 import com.sun.management.UnixOperatingSystemMXBean;

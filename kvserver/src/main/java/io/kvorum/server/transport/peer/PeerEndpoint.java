@@ -14,8 +14,8 @@ import io.kvorum.replica.data.AdoptionRecord;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.proto.peer.ServerStatus;
+import io.kvorum.server.config.GeneralSettings;
 import io.kvorum.server.config.MemberConfig;
-import io.kvorum.server.config.Settings;
 import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.transport.tls.PeerTls;
 import io.kvorum.server.transport.tls.Tls;
@@ -87,7 +87,7 @@ public final class PeerEndpoint implements AutoCloseable {
   /// data directory is a copy of a running member's.
   public Optional<StartupPeerServer> tryServeStatus() {
     boolean couldTakeOver =
-        config.get(Settings.SOCKET_REUSE_PORT)
+        config.get(GeneralSettings.SOCKET_REUSE_PORT)
             || config.listeners().peerUrls().stream().anyMatch(url -> url.scheme().isUnixSocket());
     if (couldTakeOver) {
       return Optional.empty();
@@ -126,7 +126,7 @@ public final class PeerEndpoint implements AutoCloseable {
     PeerPort bound = port;
     if (bound == null) {
       bound =
-          config.get(Settings.SOCKET_REUSE_PORT)
+          config.get(GeneralSettings.SOCKET_REUSE_PORT)
               ? PeerPort.bindShared(prepareAddresses())
               : PeerPort.bind(prepareAddresses());
       port = bound;

@@ -1,6 +1,6 @@
 package io.kvorum.server.transport.peer;
 
-import static io.kvorum.server.config.Settings.ETCD_VERSION;
+import static io.kvorum.server.config.KvorumSettings.ETCD_VERSION;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.raft.EntryId;
