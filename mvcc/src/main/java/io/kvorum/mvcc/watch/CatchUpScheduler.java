@@ -231,10 +231,9 @@ final class CatchUpScheduler {
       }
     }
     if (group.state() == State.READING) {
-      // A watcher that has joined meanwhile makes the slice useless, which could go on forever.
-      if (!read.keys().containsAll(group.keys())) {
-        group.setReadsAllKeys(true);
-      }
+      // A watcher that has joined meanwhile makes the slice useless. That could go on forever, so
+      // the next one has all keys.
+      group.setReadsAllKeys(!read.keys().containsAll(group.keys()));
       // Advance the group now, before other slices replace this one.
       group.state(State.IDLE);
       step(group);

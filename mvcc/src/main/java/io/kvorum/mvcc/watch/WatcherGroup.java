@@ -32,9 +32,9 @@ final class WatcherGroup {
   }
 
   /// A larger group reads the events of all keys, because listing its own would take too long.
-  private static final int MAX_LISTED_WATCHERS = 64;
+  private static final int MAX_LISTED_WATCHERS = 1_024;
 
-  private static final int MAX_LISTED_BYTES = 16 << 10;
+  private static final int MAX_LISTED_BYTES = 128 << 10;
 
   private final WatchStream stream;
   private final WatcherIndex index = new WatcherIndex();
@@ -96,6 +96,7 @@ final class WatcherGroup {
       return RangeSet.ALL;
     }
     if (keys == null) {
+      stream.shares().chargeMatches(stream.owner().tenant(), size());
       List<KeyRange> ranges = watchers().stream().map(Watcher::range).toList();
       long bytes = 0;
       for (KeyRange range : ranges) {

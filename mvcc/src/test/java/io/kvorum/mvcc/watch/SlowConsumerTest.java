@@ -18,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests slow consumers (spec/api.md §3.3 "slow consumer", spec/api.md §8 case 33).
 class SlowConsumerTest {
@@ -222,6 +223,27 @@ class SlowConsumerTest {
     assertThat(member.history.readCount()).isBetween(1, 50);
   }
 
+  /// etcd's Go client has all its watchers on one stream, and resumes one after another.
+  @ParameterizedTest
+  @ValueSource(ints = {10, 1_000})
+  void quietWatchersResumeOnOneStream_whileItReads_readFewEventsOfOtherKeys(int watchers) {
+    WatchHubFixture member = WatchHubFixture.withDefaults();
+    for (int i = 0; i < 50_000; i++) {
+      member.put("busy");
+    }
+    member.settle();
+    WatchStream stream = member.hub.open(new RecordingSink(RecordingSink.UNBOUNDED), member.loop);
+
+    for (int i = 0; i < watchers; i++) {
+      stream.create(fromRevision(2, "quiet" + i));
+      TaskQueue.runAll(member.loop);
+    }
+    member.settle();
+
+    assertThat(member.hub.stats().slowWatchers()).isZero();
+    assertThat(member.history.eventCount()).isLessThan(5_000);
+  }
+
   @Test
   void thousandStreamsResumeTogether_shareTheSlices() {
     WatchHubFixture member = WatchHubFixture.withDefaults();
@@ -402,7 +424,7 @@ class SlowConsumerTest {
     member.publish(
         IntStream.range(0, 20_000).mapToObj(i -> Op.put("k" + i, "v")).toArray(Op[]::new));
     member.settle();
-    int watchers = 100; // with fewer, the other keys would not even be read
+    int watchers = 1_100; // with fewer, the other keys would not even be read
     for (int i = 0; i < 64; i++) {
       WatchStream stream = member.hub.open(new RecordingSink(RecordingSink.UNBOUNDED), member.loop);
       IntStream.range(0, watchers).forEach(key -> stream.create(fromRevision(2, "other" + key)));
