@@ -2,6 +2,7 @@ package io.kvorum.mvcc;
 
 import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.rocks.ColumnFamily;
+import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.RowCursor;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.Arrays;
@@ -15,6 +16,13 @@ import org.jspecify.annotations.Nullable;
 final class HistoricalKeyIterator implements LiveKeyIterator {
   private static final byte[] EMPTY_KEY = {};
 
+  /// A key that takes up to this many hops is not hot, and does not advance [FirstChanges].
+  private static final int FEW_HOPS = 2;
+
+  /// A hop takes at least as long as this many steps of a scan, so that a scan which finds nothing
+  /// at most doubles the time.
+  private static final int STEPS_PER_HOP = 4;
+
   private final HistoricalKeySpace keys;
   private final KeyRange range;
   // The first read opens the cursors. Any read can exceed the view's limit, and if that happened in
@@ -24,6 +32,7 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
   // was live at that revision.
   private @Nullable RowCursor deletedCursor;
   private final VersionResolver versionResolver;
+  private final FirstChanges firstChanges;
   private final Revision end;
   private final Revision historyEnd;
 
@@ -38,6 +47,7 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
     this.keys = keys;
     this.range = range;
     this.versionResolver = versionResolver;
+    this.firstChanges = new FirstChanges(keys, range);
     this.end = keys.end();
     this.historyEnd = keys.historyEnd();
   }
@@ -65,7 +75,7 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
     for (StoredRecord latestRecord = nextRecord();
         latestRecord != null;
         latestRecord = nextRecord()) {
-      StoredRecord version = versionResolver.resolve(key, latestRecord, end);
+      StoredRecord version = resolve(latestRecord);
       if (version != null) {
         record = version;
         return true;
@@ -73,6 +83,21 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
     }
     record = null;
     return false;
+  }
+
+  /// Returns the current key's version at the read revision, or `null` if it was not live.
+  private @Nullable StoredRecord resolve(StoredRecord latestRecord) {
+    HistoryEntry firstChange = firstChanges.get(key);
+    if (firstChange != null) {
+      return VersionResolver.ifLive(firstChange.oldRecord());
+    }
+    long hopsBefore = versionResolver.hops();
+    StoredRecord version = versionResolver.resolve(key, latestRecord, end);
+    long extraHops = versionResolver.hops() - hopsBefore - FEW_HOPS;
+    if (extraHops > 0) {
+      firstChanges.advance(STEPS_PER_HOP * extraHops, key);
+    }
+    return version;
   }
 
   @Override
@@ -154,6 +179,7 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
 
   @Override
   public void close() {
+    firstChanges.close();
     if (latestCursor != null) {
       latestCursor.close();
     }

@@ -1,5 +1,6 @@
 package io.kvorum.mvcc;
 
+import io.kvorum.mvcc.rocks.BlockCounts;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryIterator;
@@ -46,6 +47,11 @@ record HistoricalKeySpace(
   @Override
   public StateView view() {
     return current.view();
+  }
+
+  @Override
+  public BlockCounts counts() {
+    return current.counts();
   }
 
   private HistoryTable history() {

@@ -1,6 +1,7 @@
 package io.kvorum.mvcc;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.rocks.BlockCounts;
 import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.Optional;
@@ -14,6 +15,9 @@ sealed interface KeySpace permits CurrentKeySpace, HistoricalKeySpace {
   LiveKeyIterator iterator(KeyRange range);
 
   long count(KeyRange range);
+
+  /// Returns the blocks of the view's current keys. At an earlier revision, they are only a guide.
+  BlockCounts counts();
 
   /// Returns the view that holds the records' large values.
   StateView view();

@@ -23,6 +23,19 @@ public record RangeQuery(
     return new RangeQuery(range, 0, SortOrder.NONE, SortTarget.KEY, 0, 0, 0, 0, Projection.FULL);
   }
 
+  public RangeQuery withRange(KeyRange keys) {
+    return new RangeQuery(
+        keys,
+        limit,
+        order,
+        target,
+        minModRevision,
+        maxModRevision,
+        minCreateRevision,
+        maxCreateRevision,
+        projection);
+  }
+
   public RangeQuery withLimit(long keys) {
     return new RangeQuery(
         range,

@@ -2,13 +2,14 @@ package io.kvorum.mvcc;
 
 import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.PriorityQueue;
+import org.jspecify.annotations.Nullable;
 
 /// Executes a range query against a [KeySpace] (etcd API: KV.Range). Applies filters, sort order,
 /// limit and projection, in that order. None of them affects the count.
@@ -83,14 +84,46 @@ final class RangeReader {
     return query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
   }
 
+  /// Returns the part of the query's range that a sort has to scan. For the last keys of a range,
+  /// that is a suffix with more keys than the limit.
+  static KeyRange sortedPart(KeySpace keys, RangeQuery query) {
+    KeyRange range = query.range();
+    boolean readsLastKeys =
+        query.target() == SortTarget.KEY
+            && query.order() == SortOrder.DESCEND
+            && query.limit() > 0
+            && query.limit() < Integer.MAX_VALUE
+            && !query.isFiltered();
+    if (!readsLastKeys) {
+      return range;
+    }
+    // At an earlier revision, the suffix can have fewer keys than it has now.
+    for (long wanted = query.limit() + 1; ; wanted *= 4) {
+      ByteString start = ByteString.copyFrom(keys.counts().startOfLast(wanted, range.endBytes()));
+      if (KEY_ORDER.compare(start, range.start()) <= 0) {
+        return range;
+      }
+      KeyRange suffix = new KeyRange(start, range.end());
+      if (keys.count(suffix) > query.limit()) {
+        return suffix;
+      }
+    }
+  }
+
+  /// A key-value that may be in a sorted result.
+  ///
+  /// @param largeValue the record of a value that is loaded only if it is
+  private record Candidate(StoredKeyValue kv, @Nullable StoredRecord largeValue) {}
+
   /// Sorts during the scan, using a heap bounded by the limit.
   private RangeResult readSorted() {
-    Comparator<StoredKeyValue> order = comparator();
-    PriorityQueue<StoredKeyValue> heap = new PriorityQueue<>(order.reversed());
+    Comparator<Candidate> order = Comparator.comparing(Candidate::kv, comparator());
+    PriorityQueue<Candidate> heap = new PriorityQueue<>(order.reversed());
+    KeyRange scanned = sortedPart(keys, query);
     long matchCount = 0;
     long scannedCount = 0;
-    boolean scannedAll = true;
-    try (LiveKeyIterator rows = keys.iterator(query.range())) {
+    boolean scannedAll = scanned.equals(query.range());
+    try (LiveKeyIterator rows = keys.iterator(scanned)) {
       while (rows.next()) {
         scannedCount++;
         StoredRecord record = rows.record();
@@ -98,7 +131,7 @@ final class RangeReader {
           continue;
         }
         matchCount++;
-        heap.add(read(rows.key(), record));
+        heap.add(candidate(rows.key(), record));
         if (heap.size() > limit()) {
           heap.poll();
         }
@@ -108,13 +141,26 @@ final class RangeReader {
         }
       }
     }
-    StoredKeyValue[] kvs = heap.toArray(StoredKeyValue[]::new);
-    Arrays.sort(kvs, order);
-    for (int i = 0; i < kvs.length; i++) {
-      kvs[i] = finish(kvs[i]);
-    }
+    List<StoredKeyValue> kvs = heap.stream().sorted(order).map(this::finish).toList();
     long count = scannedAll ? scannedCount : keys.count(query.range());
-    return new RangeResult(List.of(kvs), matchCount > limit(), count);
+    return new RangeResult(kvs, matchCount > limit(), count);
+  }
+
+  private Candidate candidate(byte[] key, StoredRecord record) {
+    boolean defersValue =
+        query.projection() == Projection.FULL
+            && query.target() != SortTarget.VALUE
+            && record.valueRef() != null;
+    return defersValue
+        ? new Candidate(keys.project(key, record, Projection.METADATA), record)
+        : new Candidate(read(key, record), null);
+  }
+
+  private StoredKeyValue finish(Candidate candidate) {
+    StoredRecord largeValue = candidate.largeValue();
+    return largeValue == null
+        ? finish(candidate.kv())
+        : read(candidate.kv().key().toByteArray(), largeValue);
   }
 
   /// A client-visible etcd quirk: without an explicit sort order, only the first limit + 1 keys in

@@ -29,6 +29,11 @@ public final class ReadView {
     return range(RangeQuery.all(range).withProjection(Projection.COUNT_ONLY)).count();
   }
 
+  /// Returns the part of a sorted query's range that can hold its result.
+  public KeyRange sortedPart(RangeQuery query) {
+    return read(CachePolicy.FILL, keySpace -> RangeReader.sortedPart(keySpace, query));
+  }
+
   /// Streams a range in key order. Use this for responses that are read twice and must not change
   /// between passes.
   public RangeCursor cursor(RangeQuery query) {

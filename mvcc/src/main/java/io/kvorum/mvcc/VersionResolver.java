@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// Throws [io.kvorum.mvcc.rocks.HistoryGapException] if an entry is missing.
 final class VersionResolver {
   private final HistoryTable history;
+  private long hops;
 
   VersionResolver(HistoryTable history) {
     this.history = history;
@@ -23,10 +24,18 @@ final class VersionResolver {
 
   /// Returns the live record of `key` just before `end`, or `null` if the key was not live.
   @Nullable StoredRecord resolve(byte[] key, StoredRecord latest, Revision end) {
-    StoredRecord record = lastBefore(key, latest, end);
-    // Detach from the history row, which also holds the next version; readers do not account for
-    // that memory.
+    return ifLive(lastBefore(key, latest, end));
+  }
+
+  /// Detaches a live record from its history row, which also holds the next version. Readers do not
+  /// account for that memory.
+  static @Nullable StoredRecord ifLive(@Nullable StoredRecord record) {
     return record != null && record.isLive() ? record.trimToSize() : null;
+  }
+
+  /// Returns the number of entries that this instance has loaded.
+  long hops() {
+    return hops;
   }
 
   /// Returns the last record of `key` before `end`, which can be a tombstone, or `null` if there is
@@ -90,6 +99,7 @@ final class VersionResolver {
         "skip pointer %s precedes the read bound %s",
         to,
         end);
+    hops++;
     HistoryEntry entry = history.entry(to.mainRevision(), to.subRevision());
     Invariant.check(Arrays.equals(entry.key(), key), "key mismatch in history entry %s", to);
     return entry;

@@ -109,6 +109,99 @@ class ReadCostTest {
         .until(() -> within(10, 1_000, txn -> txn.count(PODS, revision)) == 1);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {5_000, 50_000})
+  void lastKeysOfARange_ofAnySize_readOnlyAFewBlocks(int size) {
+    putEach(size, i -> "pod/%06d".formatted(i), "v");
+    long revision = store.store().currentRevision();
+    putEach(20, i -> "pod/new" + i, "v");
+    RangeQuery last = RangeQuery.all(PODS).withSort(SortTarget.KEY, SortOrder.DESCEND).withLimit(2);
+
+    RangeResult result = within(4_000, 200_000, txn -> txn.range(last, revision));
+
+    assertThat(result.kvs().getFirst().key()).isEqualTo(bytes("pod/%06d".formatted(size - 1)));
+    assertThat(result.count()).isEqualTo(size);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {200, 2_000})
+  void oldestOfLargeValues_ofAnyNumber_loadsOnlyItsValue(int size) {
+    putEach(size, i -> "pod/" + i, LARGE_VALUE);
+    RangeQuery oldest =
+        RangeQuery.all(PODS).withSort(SortTarget.CREATE, SortOrder.ASCEND).withLimit(1);
+
+    RangeResult result = within(size + 10, 100L * size + 5_000, txn -> txn.range(oldest, 0));
+
+    assertThat(result.kvs().getFirst().value()).isEqualTo(bytes(LARGE_VALUE));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {20, 200})
+  void hotKeysAtAPastRevision_withAnyNumberOfVersions_takeAFewRowsEach(int versions) {
+    putEach(PAGE, i -> "pod/" + i, "old");
+    long revision = store.store().currentRevision();
+    putEach(PAGE * versions, i -> "pod/" + i % PAGE, "v");
+
+    RangeResult result = within(4 * PAGE, 40_000, txn -> txn.range(RangeQuery.all(PODS), revision));
+
+    assertThat(result.kvs()).hasSize(PAGE).allMatch(kv -> kv.value().equals(bytes("old")));
+  }
+
+  /// A key takes up to 15 hops (mvcc-K5), each with four steps of the scan.
+  @ParameterizedTest
+  @ValueSource(ints = {5_000, 50_000})
+  void hotKeysAtAPastRevision_behindOtherWrites_readABoundedPartOfThem(int size) {
+    putEach(PAGE, i -> "pod/" + i, "old");
+    long revision = store.store().currentRevision();
+    putEach(size, i -> "other/" + i, "v");
+    putEach(PAGE * 50, i -> "pod/" + i % PAGE, "v");
+
+    RangeResult result =
+        within(75 * PAGE, 700_000, txn -> txn.range(RangeQuery.all(PODS), revision));
+
+    assertThat(result.kvs()).hasSize(PAGE).allMatch(kv -> kv.value().equals(bytes("old")));
+  }
+
+  /// The blocks describe the current keys, which can differ widely from those that are read.
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void randomRunsOfKeys_lastKeysAtRandomRevisions_equalTheEndOfThePlainRead(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    IntFunction<ByteString> key = i -> bytes("k%05d".formatted(i));
+    for (int run = 0; run < 12; run++) {
+      int first = random.nextInt(10_000);
+      int end = first + random.nextInt(4_000);
+      boolean deletes = run % 3 == 2;
+      inBatches(
+          1,
+          (txn, unused) -> {
+            if (deletes) {
+              txn.deleteRange(KeyRange.of(key.apply(first), key.apply(end + 1)));
+            } else {
+              IntStream.rangeClosed(first, end).forEach(i -> txn.put(key.apply(i), bytes("v"), 0));
+            }
+          });
+    }
+
+    for (int round = 0; round < 60; round++) {
+      long revision = random.nextLong(store.store().currentRevision() + 1);
+      Optional<ByteString> end =
+          Optional.of(key.apply(random.nextInt(14_000))).filter(unused -> random.nextInt(4) > 0);
+      RangeQuery all = RangeQuery.all(new KeyRange(key.apply(random.nextInt(3_000)), end));
+      int limit = 1 << random.nextInt(12);
+      List<StoredKeyValue> expected = store.range(all, revision).kvs().reversed();
+
+      assertThat(
+              store.range(
+                  all.withSort(SortTarget.KEY, SortOrder.DESCEND).withLimit(limit), revision))
+          .isEqualTo(
+              new RangeResult(
+                  expected.subList(0, Math.min(limit, expected.size())),
+                  expected.size() > limit,
+                  expected.size()));
+    }
+  }
+
   /// The reads that depend on the history before them, or that choose between two methods.
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4})
@@ -138,6 +231,13 @@ class ReadCostTest {
           Stream.generate(() -> randomRange(random)).limit(random.nextInt(1, 4)).toList();
       assertThat(historyOf(RangeSet.of(ranges), revision, random))
           .isEqualTo(NaiveStore.only(ranges, store.history(revision).changes()));
+      KeyRange hot = KeyRange.of(bytes("k000"), bytes("k030"));
+      assertThat(store.range(RangeQuery.all(hot), revision).kvs())
+          .isEqualTo(
+              IntStream.range(0, 30)
+                  .mapToObj(i -> RangeQuery.all(KeyRange.single(bytes("k%03d".formatted(i)))))
+                  .flatMap(one -> store.range(one, revision).kvs().stream())
+                  .toList());
       for (int start = 0; start < 400; start += random.nextInt(60)) {
         KeyRange rest = new KeyRange(bytes("k%03d".formatted(start)), ranges.getFirst().end());
         assertThat(store.range(RangeQuery.all(rest).withLimit(1), revision).count())

@@ -96,6 +96,20 @@ public final class BlockCounts {
     return count >= keys;
   }
 
+  /// Returns the latest start of a block from which at least `keys` live keys precede `end`, or the
+  /// empty key. Does not scan.
+  public byte[] startOfLast(long keys, byte @Nullable [] end) {
+    int chunk = end == null ? chunks.length - 1 : findChunk(end);
+    int block = end == null ? chunks[chunk].size() : chunks[chunk].findBlock(end);
+    for (long count = 0; count < keys && (chunk > 0 || block > 0); ) {
+      if (block == 0) {
+        block = chunks[--chunk].size();
+      }
+      count += chunks[chunk].count(--block);
+    }
+    return chunks[chunk].fenceKey(block).clone();
+  }
+
   /// Returns the exclusive end of the block that contains `key`, or `null` for the last block.
   public byte @Nullable [] blockEnd(byte[] key) {
     int chunk = findChunk(key);

@@ -37,7 +37,7 @@ final class PinnedRead implements ResponseSource {
       new ReadLimit(ReadLimit.Tier.DISK, 3_000, 512 << 10, 256);
 
   /// A response that takes up to this much heap to build does not wait for it.
-  private static final int SMALL_HEAP_BYTES = 32 << 10;
+  static final int SMALL_HEAP_BYTES = 32 << 10;
 
   /// The heap that only this call's snapshot keeps.
   private static final int SNAPSHOT_BYTES = 4 << 10;

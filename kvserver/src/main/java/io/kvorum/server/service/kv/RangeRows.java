@@ -135,6 +135,9 @@ abstract sealed class RangeRows {
 
     private static final int VALUE_OVERHEAD_BYTES = 48;
 
+    /// Up to this limit, a result is built before its memory has been reserved.
+    private static final int FEW_KEYS = 8;
+
     private boolean looksUpValues;
     private @Nullable RangeResult sorted;
     private int index;
@@ -143,13 +146,24 @@ abstract sealed class RangeRows {
       super(view, query);
     }
 
-    /// With a limit, assumes the largest key-values.
+    /// With a limit, assumes the largest key-values. A few keys are sorted at once, which saves a
+    /// scan.
     @Override
     long heapBytes(long plentyBytes, Runnable checkOpen) {
       boolean sortsByValue = query.target() == SortTarget.VALUE;
+      if (query.limit() > 0 && query.limit() <= FEW_KEYS && !sortsByValue) {
+        looksUpValues = query.projection() == Projection.FULL;
+        long bytes =
+            sorted().kvs().stream().mapToLong(kv -> KEY_OVERHEAD_BYTES + kv.key().size()).sum();
+        if (bytes > PinnedRead.SMALL_HEAP_BYTES) {
+          sorted = null; // the call must not keep huge keys while it waits for their memory
+        }
+        return bytes;
+      }
       RangeCursor cursor =
           view.cursor(
               query
+                  .withRange(view.sortedPart(query))
                   .withLimit(0)
                   .withProjection(sortsByValue ? Projection.FULL : query.projection())
                   .withSort(SortTarget.KEY, SortOrder.NONE));

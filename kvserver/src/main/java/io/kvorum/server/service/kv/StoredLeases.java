@@ -1,7 +1,7 @@
 package io.kvorum.server.service.kv;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.MessageLite;
+import com.google.protobuf.CodedOutputStream;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.mvcc.LeaseRecord;
 import io.kvorum.mvcc.ReadTxn;
@@ -13,7 +13,10 @@ import io.kvorum.replica.auth.RequiredAccess.AccessType;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.Reply;
 import io.kvorum.server.pipeline.ServiceContext;
+import io.kvorum.server.response.Encoder;
 import io.kvorum.server.response.Piece;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -89,16 +92,22 @@ public final class StoredLeases {
   /// The keys are the last field, so they can be appended without ever being objects together.
   private static ByteString encodeWithKeys(ReadTxn txn, LeaseTimeToLiveResponse response) {
     ByteString.Output bytes = ByteString.newOutput();
-    append(response, bytes);
+    CodedOutputStream fields = CodedOutputStream.newInstance(bytes);
+    write(response::writeTo, fields);
     txn.forEachAttachedKey(
         response.getID(),
-        key -> append(LeaseTimeToLiveResponse.newBuilder().addKeys(key).build(), bytes));
+        key ->
+            write(out -> out.writeBytes(LeaseTimeToLiveResponse.KEYS_FIELD_NUMBER, key), fields));
+    write(CodedOutputStream::flush, fields);
     return bytes.toByteString();
   }
 
-  private static void append(MessageLite fields, ByteString.Output bytes) {
-    byte[] encoded = fields.toByteArray();
-    bytes.write(encoded, 0, encoded.length);
+  private static void write(Encoder encoder, CodedOutputStream out) {
+    try {
+      encoder.writeTo(out);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private PinnedRead read(PinnedRead.Planner planner) {
