@@ -46,6 +46,7 @@
     <module>features/admin/console</module>
     <module>features/admin</module>
     <module>features/standby</module>
+    <module>benchmarks/load</module>
     <module>cli</module>
     <module>embedded/natives</module>
     <module>embedded</module>
@@ -217,6 +218,11 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>kvorum-spring-boot-starter</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-load</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -4,11 +4,10 @@ import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import io.kvorum.benchmarks.RunInfo;
+import io.kvorum.benchmarks.calls.CallsSuite;
 import io.kvorum.benchmarks.size.SizeSuite;
-import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.ServerKind;
-import io.kvorum.e2e.TestCertificateAuthority;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterBuilder;
 import java.io.IOException;
@@ -35,54 +34,48 @@ import picocli.CommandLine.Parameters;
 
 /// Starts etcd and Kvorum and runs the same workloads against each in turn, while the other is
 /// idle. Writes a table of ratios and the raw results.
-@Command(
-    name = "benchmarks/compare",
-    description = "Compares Kvorum with etcd, case by case, and writes the results.",
-    sortOptions = false)
+@Command(name = "benchmarks/compare")
 public final class Compare implements Callable<Integer> {
-  @Parameters(
-      paramLabel = "SUITE",
-      description = "one of ${COMPLETION-CANDIDATES}; see benchmarks/README.md")
-  private Suite suite = Suite.LOADS;
+  /// The flags of all servers. Long runs exceed the default quota of 2 GiB. The interval is the one
+  /// that kubeadm sets.
+  private static final List<String> FLAGS =
+      List.of("--quota-backend-bytes=34359738368", "--watch-progress-notify-interval=5s");
 
-  /// Additional flags for all servers. Long runs exceed the default quota of 2 GiB.
-  private final List<String> flags = new ArrayList<>(List.of("--quota-backend-bytes=34359738368"));
+  // The script benchmarks/compare describes these, so that its help needs no build.
+  @Parameters(paramLabel = "SUITE")
+  private Suite suite = Suite.QUICK;
 
-  @Option(
-      names = "--etcd",
-      description = "directory of the etcd binaries to compare with (the output of e2e/etcd/build)")
+  @Option(names = "--etcd")
   private @Nullable Path etcd;
 
-  @Option(names = "--rounds", description = "rounds per server and case (usually 5)")
+  @Option(names = "--rounds")
   private @Nullable Integer rounds;
 
-  @Option(names = "--seconds", description = "measurement time per round in seconds (usually 5)")
+  @Option(names = "--seconds")
   private @Nullable Integer seconds;
 
-  @Option(names = "--warm-up", description = "warm-up time per server in seconds (usually 20)")
+  @Option(names = "--warm-up")
   private @Nullable Integer warmUpSeconds;
 
-  @Option(
-      names = "--only",
-      description = "run only cases whose names contain a match of this regular expression",
-      defaultValue = "")
+  @Option(names = "--only", defaultValue = "")
   private Pattern nameFilter = Pattern.compile("");
 
-  @Option(names = "--nodes", description = "in the suite nodes, try only this node count")
+  @Option(names = "--nodes")
   private @Nullable Integer nodes;
 
-  @Option(names = "--scale", description = "in the suite size, multiply all sizes by this factor")
+  @Option(names = "--scale")
   private @Nullable Double scale;
 
-  @Option(names = "--results", description = "output directory (benchmarks/results)")
-  private @Nullable Path results;
+  @Option(names = "--seed")
+  private @Nullable Long seed;
 
-  @Option(names = "--help", usageHelp = true, description = "print this help and exit")
-  @SuppressWarnings("UnusedVariable") // read by picocli
-  private boolean help;
+  @Option(names = "--results")
+  private @Nullable Path results;
 
   /// A set of cases, with its defaults. Each run measures one suite.
   private enum Suite {
+    QUICK(1, 3, 4, 10),
+    CALLS(1, 3, 0, 0), // has times of its own
     DEPLOYED(3, 3, 20, 0),
     RESTARTS(3, 20, 0, 30),
     BUSY_START(3, 1, 180, 5),
@@ -90,10 +83,6 @@ public final class Compare implements Callable<Integer> {
     NODES(1, 1, 900, 0),
     LOADS(1, 5, 10, 10),
     SLOW_DISK(1, 5, 5, 20),
-    COLD(1, 5, 5, 20),
-    TLS(1, 5, 5, 20),
-    NEIGHBORS(1, 2, 3, 1),
-    VALUES(1, 3, 5, 15),
     SIZE(0, 0, 0, 0); // has a schedule of its own
 
     private final int members;
@@ -139,6 +128,16 @@ public final class Compare implements Callable<Integer> {
             + ", "
             + RunInfo.readFirstLine(ServerKind.ETCD.command().getFirst(), "--version");
     Path output = requireNonNullElse(results, RunInfo.root().resolve("benchmarks/results"));
+    if (suite == Suite.CALLS) {
+      seed = requireNonNullElse(seed, System.currentTimeMillis() / 1_000);
+      CallsSuite calls =
+          new CallsSuite(
+              seed,
+              requireNonNullElse(scale, 1.0),
+              requireNonNullElse(rounds, suite.rounds),
+              nameFilter);
+      return calls.run(output, "# `%s`\n\n%s.".formatted(command(), runInfo)) ? 0 : 1;
+    }
     if (suite == Suite.SIZE) {
       new SizeSuite(requireNonNullElse(scale, 1.0), nameFilter)
           .run(output, "# `%s`\n\n%s.".formatted(command(), runInfo));
@@ -147,7 +146,7 @@ public final class Compare implements Callable<Integer> {
     Comparison comparison = new Comparison();
     Path directory = Files.createTempDirectory("compare");
     System.out.println("data directory: " + directory);
-    for (Stage stage : stages(directory)) {
+    for (Stage stage : stages()) {
       List<BenchmarkCase> cases =
           stage.cases().stream()
               .filter(benchmarkCase -> nameFilter.matcher(benchmarkCase.name()).find())
@@ -163,7 +162,7 @@ public final class Compare implements Callable<Integer> {
     return 0;
   }
 
-  private List<Stage> stages(Path directory) throws IOException {
+  private List<Stage> stages() throws IOException {
     return switch (suite) {
       case DEPLOYED -> Stage.deployed();
       case RESTARTS -> Stage.rollingRestarts();
@@ -172,17 +171,8 @@ public final class Compare implements Callable<Integer> {
       case NODES -> Stage.nodeCount(Optional.ofNullable(nodes));
       case LOADS -> Stage.referenceLoads();
       case SLOW_DISK -> Stage.slowDisk();
-      case COLD -> Stage.coldStart();
-      case NEIGHBORS -> Stage.noisyNeighbors();
-      case VALUES -> Stage.valueSizes();
-      case SIZE -> throw new IllegalStateException("the suite size has no stages");
-      case TLS -> {
-        CertificateFiles files =
-            new TestCertificateAuthority("compare")
-                .issueTo(directory.resolve("certificates"), "n1", "127.0.0.1");
-        files.flags().stream().filter(flag -> !flag.startsWith("--peer-")).forEach(flags::add);
-        yield Stage.tls(files);
-      }
+      case QUICK -> Stage.quick();
+      case CALLS, SIZE -> throw new IllegalStateException("the suite " + suite + " has no stages");
     };
   }
 
@@ -195,6 +185,7 @@ public final class Compare implements Callable<Integer> {
         + option("--warm-up", warmUpSeconds)
         + option("--nodes", nodes)
         + option("--scale", scale)
+        + option("--seed", seed)
         + option("--only", nameFilter.pattern().isEmpty() ? null : "'" + nameFilter + "'");
   }
 
@@ -216,10 +207,7 @@ public final class Compare implements Callable<Integer> {
     try {
       for (ServerKind kind : ServerKind.values()) {
         ClusterBuilder builder =
-            Cluster.builder(directory.resolve(kind.name())).size(suite.members).flags(flags);
-        if (flags.stream().anyMatch(flag -> flag.startsWith("--cert-file="))) {
-          builder.extraTlsPort();
-        }
+            Cluster.builder(directory.resolve(kind.name())).size(suite.members).flags(FLAGS);
         Cluster cluster = stage.launcher().create(builder, kind.command()).start();
         clusters.put(kind, cluster);
         stage.preload().writeTo(cluster.leader().endpoint());

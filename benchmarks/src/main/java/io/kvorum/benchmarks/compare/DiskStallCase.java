@@ -1,9 +1,8 @@
 package io.kvorum.benchmarks.compare;
 
 import io.kvorum.benchmarks.emulation.SlowDisks;
-import io.kvorum.benchmarks.load.ControlPlane;
-import io.kvorum.benchmarks.load.ControlPlane.Shape;
-import io.kvorum.benchmarks.load.Sessions;
+import io.kvorum.benchmarks.kubernetes.ControlPlane;
+import io.kvorum.benchmarks.kubernetes.Shape;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
 import java.io.IOException;

@@ -1,7 +1,6 @@
 package io.kvorum.benchmarks.compare;
 
 import io.kvorum.benchmarks.cluster.MaintenanceOps;
-import io.kvorum.benchmarks.load.ConnectionSecurity;
 import io.kvorum.benchmarks.load.LoadGenerator;
 import io.kvorum.benchmarks.load.LoadPlan;
 import io.kvorum.benchmarks.load.LoadResult;
@@ -9,7 +8,6 @@ import io.kvorum.benchmarks.load.ProgressBar;
 import io.kvorum.benchmarks.load.Workload;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
-import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,29 +18,13 @@ import java.util.Map;
 /// Runs a workload against a running cluster and measures throughput, latency and the CPU time of
 /// all members.
 record LoadCase(
-    String name,
-    Workload workload,
-    int connections,
-    int inFlight,
-    ConnectionSecurity connectionSecurity,
-    List<BenchmarkMetric> ratios)
+    String name, Workload workload, int connections, int inFlight, List<BenchmarkMetric> ratios)
     implements BenchmarkCase {
   private static final Duration SETTLE_TIME = Duration.ofSeconds(1);
 
   LoadCase(
       String name, Workload workload, int connections, int inFlight, BenchmarkMetric... ratios) {
-    this(name, workload, connections, inFlight, ConnectionSecurity.PLAINTEXT, List.of(ratios));
-  }
-
-  /// Returns a copy of this case that uses TLS.
-  LoadCase withTls(SslContext sslContext) {
-    return new LoadCase(
-        name + " over TLS",
-        workload,
-        connections,
-        inFlight,
-        ConnectionSecurity.withTls(sslContext),
-        ratios);
+    this(name, workload, connections, inFlight, List.of(ratios));
   }
 
   @Override
@@ -73,8 +55,7 @@ record LoadCase(
     for (ClusterMember member : cluster.members()) {
       serverPids.add(member.pid());
     }
-    return LoadPlan.closedLoop(endpoints(cluster), connections, inFlight)
-        .withSecurity(connectionSecurity)
+    return LoadPlan.closedLoop(cluster.endpoints(), connections, inFlight)
         .withServerPids(serverPids);
   }
 
@@ -86,12 +67,5 @@ record LoadCase(
       }
       return result;
     }
-  }
-
-  private List<String> endpoints(Cluster cluster) throws IOException {
-    if (connectionSecurity.sslContext().isPresent()) {
-      return cluster.members().stream().map(member -> "127.0.0.1:" + member.tlsPort()).toList();
-    }
-    return cluster.endpoints();
   }
 }

@@ -1,9 +1,8 @@
 package io.kvorum.benchmarks.compare;
 
-import io.kvorum.benchmarks.load.ControlPlane;
-import io.kvorum.benchmarks.load.ControlPlane.Shape;
-import io.kvorum.benchmarks.load.ControlPlane.Stats;
-import io.kvorum.benchmarks.load.Housekeeping;
+import io.kvorum.benchmarks.kubernetes.ControlPlane;
+import io.kvorum.benchmarks.kubernetes.Shape;
+import io.kvorum.benchmarks.kubernetes.Stats;
 import io.kvorum.benchmarks.load.ProcessUsage;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
@@ -19,8 +18,8 @@ import org.HdrHistogram.Histogram;
 /// Finds the largest Kubernetes cluster that one member sustains, which means that 99% of the
 /// writes and of the watch events take less than a second.
 ///
-/// Short runs give an upper bound. A full run then adds the [Housekeeping], on a new store. If it
-/// fails, the next one tries a smaller cluster. There is no result if all of them fail.
+/// Short runs give an upper bound. A full run then adds the lists and compactions, on a new store.
+/// If it fails, the next one tries a smaller cluster. There is no result if all of them fail.
 final class NodeCountCase implements BenchmarkCase {
   private static final List<Integer> NODE_COUNTS =
       List.of(
@@ -31,7 +30,7 @@ final class NodeCountCase implements BenchmarkCase {
   private static final Duration REPORT_INTERVAL = Duration.ofSeconds(15);
   private static final int MAX_FULL_RUNS = 3;
 
-  /// A full run needs CPU time for the housekeeping, so it starts this far below the bound.
+  /// A full run needs CPU time for those, so it starts this far below the bound.
   private static final int HEADROOM_STEPS = 1;
 
   private final Optional<Integer> fixedCount;
@@ -80,7 +79,7 @@ final class NodeCountCase implements BenchmarkCase {
   private static int search(Cluster cluster) throws IOException, InterruptedException {
     Shape previous = Shape.large(0);
     for (int step = 0; step < NODE_COUNTS.size(); step++) {
-      Shape shape = Shape.large(NODE_COUNTS.get(step));
+      Shape shape = Shape.large(NODE_COUNTS.get(step)).withoutPeriodicCalls();
       ControlPlane.grow(cluster.member(0).endpoint(), previous, shape);
       previous = shape;
       if (passesShortRun(cluster, shape)) {
@@ -114,52 +113,40 @@ final class NodeCountCase implements BenchmarkCase {
       var _ = load.measure(RAMP_UP_TIME);
       load.setRate(shape.requestsPerSecond());
       double cpuBefore = ProcessUsage.of(member.pid()).cpuSeconds();
-      try (var housekeeping = new Housekeeping(member.endpoint(), shape.podKeys(), duration)) {
-        Stats total = new Stats();
-        long intervals = duration.dividedBy(REPORT_INTERVAL);
-        for (long interval = 1; interval <= intervals; interval++) {
-          Thread.sleep(REPORT_INTERVAL);
-          Stats stats = interval == intervals ? load.drain() : load.takeStats();
-          print(shape, interval * REPORT_INTERVAL.toSeconds() + " s", stats);
-          total.add(stats);
-          housekeeping.failure().ifPresent(System.out::println);
-          if (exceedsBudget(total, shape, duration) || housekeeping.failure().isPresent()) {
-            return Optional.empty();
-          }
-        }
-        ProcessUsage usage = ProcessUsage.of(member.pid()).minusCpuSeconds(cpuBefore);
-        Optional<Duration> list = housekeeping.longestTime(Housekeeping.Task.LIST);
-        Optional<Duration> backup = housekeeping.longestTime(Housekeeping.Task.BACKUP);
-        if (list.isEmpty() || backup.isEmpty()) {
+      Stats total = new Stats();
+      long intervals = duration.dividedBy(REPORT_INTERVAL);
+      for (long interval = 1; interval <= intervals; interval++) {
+        Thread.sleep(REPORT_INTERVAL);
+        Stats stats = interval == intervals ? load.drain() : load.takeStats();
+        print(shape, interval * REPORT_INTERVAL.toSeconds() + " s", stats);
+        total.add(stats);
+        if (exceedsBudget(total, shape, duration)) {
           return Optional.empty();
         }
-        return Optional.of(
-            Map.of(
-                BenchmarkMetric.NODES,
-                (double) shape.nodes(),
-                BenchmarkMetric.WRITE_P50,
-                Stats.millis(total.writes(), 50),
-                BenchmarkMetric.WRITE_P99,
-                Stats.millis(total.writes(), 99),
-                BenchmarkMetric.WATCH_P99,
-                Stats.millis(total.watchLag(), 99),
-                BenchmarkMetric.FAILURES,
-                (double) total.failures(),
-                BenchmarkMetric.CPU,
-                usage.cpuSeconds() * 1e6 / total.successes(),
-                BenchmarkMetric.PEAK_RESIDENT,
-                usage.peakBytes() / 1048576.0,
-                BenchmarkMetric.COLD_LIST,
-                (double) list.get().toMillis(),
-                BenchmarkMetric.BACKUP,
-                backup.get().toMillis() / 1e3));
       }
+      ProcessUsage usage = ProcessUsage.of(member.pid()).minusCpuSeconds(cpuBefore);
+      return Optional.of(
+          Map.of(
+              BenchmarkMetric.NODES,
+              (double) shape.nodes(),
+              BenchmarkMetric.WRITE_P50,
+              Stats.millis(total.writes(), 50),
+              BenchmarkMetric.WRITE_P99,
+              Stats.millis(total.writes(), 99),
+              BenchmarkMetric.WATCH_P99,
+              Stats.millis(total.watchLag(), 99),
+              BenchmarkMetric.FAILURES,
+              (double) total.failures(),
+              BenchmarkMetric.CPU,
+              usage.cpuSeconds() * 1e6 / total.successes(),
+              BenchmarkMetric.PEAK_RESIDENT,
+              usage.peakBytes() / 1048576.0));
     }
   }
 
   /// Returns whether more than 1% of the writes or events of a whole run have missed the objective.
   private static boolean exceedsBudget(Stats stats, Shape shape, Duration duration) {
-    double budget = shape.requestsPerSecond() * duration.toSeconds() / 100;
+    double budget = shape.writesPerSecond() * duration.toSeconds() / 100;
     return countSlow(stats.writes()) > budget || countSlow(stats.watchLag()) > budget;
   }
 

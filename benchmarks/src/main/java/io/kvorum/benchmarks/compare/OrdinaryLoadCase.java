@@ -1,8 +1,8 @@
 package io.kvorum.benchmarks.compare;
 
-import io.kvorum.benchmarks.load.ControlPlane;
-import io.kvorum.benchmarks.load.ControlPlane.Shape;
-import io.kvorum.benchmarks.load.ControlPlane.Stats;
+import io.kvorum.benchmarks.kubernetes.ControlPlane;
+import io.kvorum.benchmarks.kubernetes.Shape;
+import io.kvorum.benchmarks.kubernetes.Stats;
 import io.kvorum.benchmarks.load.ProcessUsage;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;

@@ -2,9 +2,9 @@ package io.kvorum.benchmarks.compare;
 
 import static java.util.Objects.requireNonNull;
 
-import io.kvorum.benchmarks.load.ControlPlane;
-import io.kvorum.benchmarks.load.ControlPlane.Shape;
-import io.kvorum.benchmarks.load.ControlPlane.Stats;
+import io.kvorum.benchmarks.kubernetes.ControlPlane;
+import io.kvorum.benchmarks.kubernetes.Shape;
+import io.kvorum.benchmarks.kubernetes.Stats;
 import io.kvorum.e2e.cluster.Cluster;
 import java.io.IOException;
 import java.time.Duration;
@@ -18,7 +18,7 @@ import java.util.Map;
 /// after it.
 final class OverloadCase implements BenchmarkCase {
   /// So many objects that none is updated again while its previous update is in flight.
-  static final Shape SHAPE = Shape.small(25_000).withPods(8_000);
+  static final Shape SHAPE = Shape.small(25_000).withPods(8_000).withoutPeriodicCalls();
 
   /// After a light load alone, a JVM goes on getting faster, and twice its rate is no overload. The
   /// pauses between bursts leave CPU time to its compiler.

@@ -4,27 +4,22 @@ import static io.kvorum.benchmarks.compare.Deployment.ONE_MACHINE;
 import static io.kvorum.benchmarks.compare.Deployment.REGIONS;
 import static io.kvorum.benchmarks.compare.Deployment.ZONES;
 
-import io.grpc.netty.GrpcSslContexts;
 import io.kvorum.benchmarks.emulation.PeerLink;
 import io.kvorum.benchmarks.emulation.SlowDisks;
+import io.kvorum.benchmarks.kubernetes.Shape;
 import io.kvorum.benchmarks.load.BenchmarkKeys;
 import io.kvorum.benchmarks.load.BulkWriter;
-import io.kvorum.benchmarks.load.ControlPlane.Shape;
-import io.kvorum.benchmarks.load.GreedyClient;
-import io.kvorum.benchmarks.load.GreedyWorkload;
+import io.kvorum.benchmarks.load.Dialer;
 import io.kvorum.benchmarks.load.PutWorkload;
 import io.kvorum.benchmarks.load.RangeWorkload;
 import io.kvorum.benchmarks.load.RangeWorkload.AccessPattern;
 import io.kvorum.benchmarks.load.ReferenceLoad;
 import io.kvorum.benchmarks.load.ValueGenerator;
 import io.kvorum.benchmarks.load.Workload;
-import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterBuilder;
-import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -44,18 +39,6 @@ record Stage(String name, Preload preload, Launcher launcher, List<BenchmarkCase
   @FunctionalInterface
   interface Preload {
     void writeTo(String endpoint) throws IOException, InterruptedException;
-  }
-
-  private Stage(String name, int preloadedKeys, List<BenchmarkCase> cases) {
-    this(
-        name,
-        endpoint -> {
-          if (preloadedKeys > 0) {
-            new BulkWriter("fill", endpoint, VALUES).fill(BenchmarkKeys.of(preloadedKeys));
-          }
-        },
-        Launcher.DIRECT,
-        cases);
   }
 
   /// An open-loop load generator must keep to its schedule even if the servers could use all cores.
@@ -135,7 +118,7 @@ record Stage(String name, Preload preload, Launcher launcher, List<BenchmarkCase
 
     return new Stage(
         load.label(),
-        load::preload,
+        endpoint -> load.preload(Dialer.PLAINTEXT, endpoint),
         Launcher.DIRECT,
         List.of(
             new DirectorySizeCase(
@@ -172,111 +155,28 @@ record Stage(String name, Preload preload, Launcher launcher, List<BenchmarkCase
                         BenchmarkMetric.WRITE_P50)))));
   }
 
-  /// Cold-start cases, on all cores and on one.
-  static List<Stage> coldStart() {
-    PutWorkload puts = new PutWorkload(SMALL_KEYSPACE, VALUES);
+  /// Three figures for a first impression, on a store of a million keys.
+  static List<Stage> quick() {
+    BenchmarkKeys keys = BenchmarkKeys.of(1_000_000);
+    BenchmarkMetric speed = BenchmarkMetric.THROUGHPUT;
     return List.of(
         new Stage(
-            "cold",
-            0,
+            "quick",
+            endpoint -> new BulkWriter("fill", endpoint, VALUES).fill(keys),
+            Launcher.DIRECT,
             List.of(
-                new ColdStartCase(
-                    "cold: put 4×16", puts, 4, 16, BenchmarkMetric.FIRST_10, BenchmarkMetric.CPU),
-                new ColdStartCase(
-                    "cold: Kubernetes mix 4×8",
-                    ReferenceLoad.KUBERNETES.workload(4 * 8),
-                    4,
-                    8,
-                    BenchmarkMetric.SECOND_3,
-                    BenchmarkMetric.SECOND_20))),
-        new Stage(
-            "cold, one core",
-            _ -> {},
-            Launcher.DIRECT.through("taskset", "-c", "0"),
-            List.of(
-                new ColdStartCase(
-                    "cold, one core: put 4×16",
-                    puts,
+                new LoadCase("puts by 64 clients", new PutWorkload(keys, VALUES), 4, 16, speed),
+                new LoadCase(
+                    "linearizable gets by 64 clients",
+                    new RangeWorkload(keys, AccessPattern.KEY, 1, false),
                     4,
                     16,
-                    BenchmarkMetric.FIRST_10,
-                    BenchmarkMetric.FIRST_20))));
-  }
-
-  /// Cases that measure TLS overhead by running the same workloads with and without it.
-  static List<Stage> tls(CertificateFiles certificates) throws IOException {
-    SslContext sslContext =
-        GrpcSslContexts.forClient()
-            .trustManager(certificates.trustedCas().toFile())
-            .keyManager(certificates.certificate().toFile(), certificates.key().toFile())
-            .build();
-    PutWorkload puts = new PutWorkload(SMALL_KEYSPACE, VALUES);
-    RangeWorkload gets = new RangeWorkload(SMALL_KEYSPACE, AccessPattern.KEY, 1, false);
-    LoadCase put =
-        new LoadCase("put 16×16", puts, 16, 16, BenchmarkMetric.THROUGHPUT, BenchmarkMetric.CPU);
-    LoadCase get =
-        new LoadCase("get 16×4", gets, 16, 4, BenchmarkMetric.THROUGHPUT, BenchmarkMetric.CPU);
-    return List.of(
-        new Stage(
-            "TLS",
-            SMALL_KEYSPACE.count(),
-            List.of(put, put.withTls(sslContext), get, get.withTls(sslContext))));
-  }
-
-  /// Cases that measure how well a server isolates a well-behaved client from a greedy one.
-  static List<Stage> noisyNeighbors() throws IOException {
-    GreedyClient greedy = new GreedyClient();
-    List<BenchmarkCase> cases = new ArrayList<>();
-    cases.add(new NoisyNeighborCase(greedy, Optional.empty()));
-    for (GreedyWorkload load : GreedyWorkload.values()) {
-      cases.add(new NoisyNeighborCase(greedy, Optional.of(load)));
-    }
-    return List.of(new Stage("neighbors", GreedyWorkload.KEYS.count(), cases));
-  }
-
-  /// Cases that measure the effect of value size on puts and reads.
-  static List<Stage> valueSizes() {
-    return List.of(
-        new Stage(
-            "value sizes",
-            0,
-            List.of(
+                    speed),
                 new LoadCase(
-                    "put 16×16 of 256 B",
-                    new PutWorkload(SMALL_KEYSPACE, VALUES),
-                    16,
-                    16,
-                    BenchmarkMetric.THROUGHPUT,
-                    BenchmarkMetric.CPU),
-                new LoadCase(
-                    "put 16×16 of 8 KiB",
-                    new PutWorkload(SMALL_KEYSPACE, ValueGenerator.random(8192)),
-                    16,
-                    16,
-                    BenchmarkMetric.THROUGHPUT,
-                    BenchmarkMetric.CPU))),
-        podReads(BenchmarkKeys.of(2_000)),
-        podReads(BenchmarkKeys.of(200_000)));
-  }
-
-  private static Stage podReads(BenchmarkKeys keys) {
-    String label = keys.count() + " pods";
-    return new Stage(
-        "reads of " + label,
-        endpoint -> new BulkWriter("fill", endpoint, ValueGenerator.pods()).fill(keys),
-        Launcher.DIRECT,
-        List.of(
-            new LoadCase(
-                "linearizable get 16×4 of " + label,
-                new RangeWorkload(keys, AccessPattern.KEY, 1, false),
-                16,
-                4,
-                BenchmarkMetric.THROUGHPUT),
-            new LoadCase(
-                "range of 500 4×2 of " + label,
-                new RangeWorkload(keys, AccessPattern.SPAN, 500, false),
-                4,
-                2,
-                BenchmarkMetric.THROUGHPUT)));
+                    "pages of 500 keys for 4 clients",
+                    new RangeWorkload(keys, AccessPattern.PAGE, 500, false),
+                    4,
+                    1,
+                    speed))));
   }
 }

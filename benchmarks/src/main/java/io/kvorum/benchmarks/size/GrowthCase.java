@@ -1,5 +1,6 @@
 package io.kvorum.benchmarks.size;
 
+import io.kvorum.benchmarks.DiskProbe;
 import io.kvorum.benchmarks.DiskUsage;
 import io.kvorum.benchmarks.load.BenchmarkKeys;
 import io.kvorum.benchmarks.load.BulkWriter;

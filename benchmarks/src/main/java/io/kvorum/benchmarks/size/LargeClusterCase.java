@@ -7,9 +7,9 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.benchmarks.DiskUsage;
 import io.kvorum.benchmarks.cluster.MaintenanceOps;
 import io.kvorum.benchmarks.emulation.ThrottledProxy;
-import io.kvorum.benchmarks.load.ControlPlane;
-import io.kvorum.benchmarks.load.ControlPlane.Shape;
-import io.kvorum.benchmarks.load.ControlPlane.Stats;
+import io.kvorum.benchmarks.kubernetes.ControlPlane;
+import io.kvorum.benchmarks.kubernetes.Shape;
+import io.kvorum.benchmarks.kubernetes.Stats;
 import io.kvorum.benchmarks.load.ProcessUsage;
 import io.kvorum.benchmarks.size.SizeReport.Column;
 import io.kvorum.e2e.cluster.Cluster;
@@ -82,7 +82,12 @@ record LargeClusterCase(double scale) implements SizeSuite.SizeCase {
       this.machine = machine;
       this.cluster = machine.newCluster();
       this.storeBytes = storeBytes;
-      this.shape = new Shape(NODES, (int) (storeBytes / POD_BYTES), 0.05, POD_UPDATES_PER_NODE);
+      this.shape =
+          new Shape(
+              NODES,
+              (int) (storeBytes / POD_BYTES),
+              POD_UPDATES_PER_NODE,
+              /* hasPeriodicCalls= */ false);
       this.column = column;
     }
 

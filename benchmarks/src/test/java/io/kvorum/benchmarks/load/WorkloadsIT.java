@@ -48,8 +48,7 @@ class WorkloadsIT {
         Arguments.of("txn-write", new TxnMixedWorkload(KEYS, VALUES, 0.5), 1),
         Arguments.of("compare-and-put", new CompareAndPutWorkload(KEYS, VALUES, 8), 0),
         Arguments.of("event", new FanOutWorkload(KEYS, VALUES, 100, 7), 100),
-        Arguments.of("keep-alive", new KeepAliveWorkload(Duration.ofMinutes(1)), 1),
-        Arguments.of("lease", ReferenceLoad.KUBERNETES.workload(8), 0));
+        Arguments.of("keep-alive", new KeepAliveWorkload(Duration.ofMinutes(1)), 1));
   }
 
   /// @param units the minimum number of units per operation

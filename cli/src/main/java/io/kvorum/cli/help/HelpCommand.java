@@ -33,6 +33,7 @@ public final class HelpCommand implements Callable<Integer> {
         snapshot    save, check and restore backups, or revert to etcd ('kvorum snapshot --help')
         leave       remove the member on this machine from its cluster ('kvorum leave --help')
         promote     make a standby the primary ('kvorum promote --help')
+        bench LOAD  measure any server that implements the etcd v3 API ('kvorum bench --help')
         train       create the startup cache, which makes every later start faster
         --version   print the version\
       """;
@@ -46,6 +47,7 @@ public final class HelpCommand implements Callable<Integer> {
           "snapshot",
           "leave",
           "promote",
+          "bench",
           "train",
           "version",
           "help");

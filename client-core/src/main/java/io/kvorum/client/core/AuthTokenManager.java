@@ -3,8 +3,11 @@ package io.kvorum.client.core;
 import io.grpc.CallCredentials;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
 import io.grpc.Context;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.ClientCalls;
@@ -62,7 +65,22 @@ final class AuthTokenManager {
   /// Returns the options for a new call. If the call needs a new token, it authenticates on its own
   /// `channel`, so that a failure is attributed to the right member.
   CallOptions callOptions(Channel channel) {
-    return CallOptions.DEFAULT.withCallCredentials(current.get()).withOption(CHANNEL, channel);
+    return withCredentials(CallOptions.DEFAULT, channel);
+  }
+
+  private CallOptions withCredentials(CallOptions options, Channel channel) {
+    return options.withCallCredentials(current.get()).withOption(CHANNEL, channel);
+  }
+
+  /// Returns an interceptor that adds the token to every call. It does not renew a rejected one.
+  ClientInterceptor interceptor() {
+    return new ClientInterceptor() {
+      @Override
+      public <Q, R> ClientCall<Q, R> interceptCall(
+          MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+        return next.newCall(method, withCredentials(options, next));
+      }
+    };
   }
 
   /// Invalidates credentials that a server rejected, so that the next call re-authenticates.

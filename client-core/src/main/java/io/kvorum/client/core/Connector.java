@@ -28,17 +28,12 @@ record Connector(
   MemberConnection connect(Endpoint endpoint) {
     NettyChannelBuilder channel =
         endpoint
-            .channelBuilder()
+            .channelBuilder(tls)
             .directExecutor()
             .disableRetry()
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) CONNECT_TIMEOUT.toMillis())
             .keepAliveTime(PING_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
             .keepAliveTimeout(PING_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
-    if (endpoint.usesTls()) {
-      tls.secure(channel);
-    } else {
-      channel.usePlaintext();
-    }
     threads.configure(channel, endpoint);
     if (!endpoint.isDomainSocket()) {
       eventLoops.accept(channel);

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.client.core.tls.ClientTls;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -126,6 +127,17 @@ public final class Endpoint {
   /// shut it down.
   public ManagedChannel newPlaintextChannel() {
     return channelBuilder().usePlaintext().build();
+  }
+
+  /// Returns a builder that uses `tls` if this endpoint's scheme asks for it.
+  NettyChannelBuilder channelBuilder(ClientTls tls) {
+    NettyChannelBuilder channel = channelBuilder();
+    if (usesTls) {
+      tls.secure(channel);
+    } else {
+      channel.usePlaintext();
+    }
+    return channel;
   }
 
   @SuppressWarnings("deprecation") // the alternative is to register the resolver for the whole JVM

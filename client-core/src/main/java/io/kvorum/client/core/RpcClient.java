@@ -458,6 +458,22 @@ public final class RpcClient implements AutoCloseable {
       return StateProbe.ask(parseEndpoints(tls).get(0), tls);
     }
 
+    /// Returns a builder for a bare channel to the first endpoint, with the TLS settings and the
+    /// credentials. Such a channel has none of the client's timeouts, retries and failover.
+    ///
+    /// @throws IllegalArgumentException if the settings are invalid, or the endpoint is not on TCP
+    public NettyChannelBuilder bareChannel() {
+      ClientTls tls = tls();
+      Endpoint endpoint = parseEndpoints(tls).get(0);
+      if (endpoint.isDomainSocket()) {
+        throw new IllegalArgumentException("expected host:port, got " + endpoint);
+      }
+      NettyChannelBuilder channel = endpoint.channelBuilder(tls);
+      return identity == null
+          ? channel
+          : channel.intercept(new AuthTokenManager(identity).interceptor());
+    }
+
     private ClientTls tls() {
       return new ClientTls(
           new ReloadingTlsContext.Options(

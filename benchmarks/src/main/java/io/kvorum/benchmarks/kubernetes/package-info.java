@@ -1,0 +1,6 @@
+/// The load of a Kubernetes cluster, modeled on a recording of its API server. Start at
+/// [io.kvorum.benchmarks.kubernetes.ControlPlane]. `benchmarks/README.md` lists the calls.
+@NullMarked
+package io.kvorum.benchmarks.kubernetes;
+
+import org.jspecify.annotations.NullMarked;

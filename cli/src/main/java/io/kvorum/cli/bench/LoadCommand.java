@@ -1,0 +1,143 @@
+package io.kvorum.cli.bench;
+
+import io.kvorum.benchmarks.load.BenchmarkKeys;
+import io.kvorum.benchmarks.load.BulkWriter;
+import io.kvorum.benchmarks.load.Dialer;
+import io.kvorum.benchmarks.load.LoadGenerator;
+import io.kvorum.benchmarks.load.LoadPlan;
+import io.kvorum.benchmarks.load.LoadResult;
+import io.kvorum.benchmarks.load.ProgressBar;
+import io.kvorum.benchmarks.load.ValueGenerator;
+import io.kvorum.benchmarks.load.Workload;
+import io.kvorum.cli.command.CommandContext;
+import io.kvorum.cli.command.CommandException;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParentCommand;
+
+/// Base class for workload commands, with the common options for concurrency and output.
+abstract class LoadCommand implements Callable<Integer> {
+  @ParentCommand private @Nullable Bench parent;
+
+  @Option(
+      names = "--connections",
+      description = "number of HTTP/2 connections, spread over the endpoints (${DEFAULT-VALUE})")
+  int connections = 1;
+
+  @Option(
+      names = "--in-flight",
+      description = "in-flight operations per connection (${DEFAULT-VALUE})")
+  int inFlight = 1;
+
+  @Option(
+      names = "--loops",
+      defaultValue = "1",
+      description = "number of threads that share the connections (${DEFAULT-VALUE})")
+  private int eventLoops;
+
+  @Option(
+      names = "--rate",
+      defaultValue = "0",
+      description =
+          "fixed rate in operations per second; latency is measured from the scheduled time."
+              + " 0 runs a closed loop (${DEFAULT-VALUE})")
+  private double rate;
+
+  @Option(
+      names = "--warm-up",
+      defaultValue = "5",
+      description = "warm-up time in seconds (${DEFAULT-VALUE})")
+  private int warmUpSeconds;
+
+  @Option(
+      names = "--seconds",
+      defaultValue = "10",
+      description = "measurement time in seconds (${DEFAULT-VALUE})")
+  private int seconds;
+
+  @Option(
+      names = "--pid",
+      split = ",",
+      description = "PIDs of local server processes whose CPU time and memory to measure")
+  private List<Long> serverPids = List.of();
+
+  @Option(
+      names = "--json",
+      description = "write all results, with a per-second timeline, to this file")
+  private @Nullable Path json;
+
+  @Option(names = "--csv", description = "append one line of results to this file")
+  private @Nullable Path csv;
+
+  /// Performs any setup and returns the workload.
+  abstract Workload workload() throws IOException, InterruptedException;
+
+  /// The workload's name on the command line.
+  abstract String name();
+
+  @Override
+  public final Integer call() throws IOException, InterruptedException {
+    try {
+      return run();
+    } catch (IllegalArgumentException e) {
+      throw CommandException.badArguments(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private int run() throws IOException, InterruptedException {
+    LoadPlan plan =
+        new LoadPlan(
+            context().endpoints(),
+            dialer(),
+            connections,
+            inFlight,
+            eventLoops,
+            Duration.ofSeconds(warmUpSeconds),
+            Duration.ofSeconds(seconds),
+            rate,
+            serverPids);
+    Workload workload = workload();
+    LoadResult result;
+    try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.forTerminal())) {
+      result = generator.run(workload);
+    }
+    LoadReport report = new LoadReport(name(), result);
+    report.print(context().host().out());
+    if (json != null) {
+      report.writeJson(json);
+    }
+    if (csv != null) {
+      report.appendCsv(csv);
+    }
+    return result.total().operations() > 0 ? 0 : 1;
+  }
+
+  /// Writes every key once.
+  final void preload(BenchmarkKeys benchmarkKeys, ValueGenerator valueGenerator)
+      throws IOException, InterruptedException {
+    new BulkWriter("fill", endpoint(), valueGenerator).withDialer(dialer()).fill(benchmarkKeys);
+  }
+
+  /// The endpoint for setup requests.
+  final String endpoint() {
+    return context().endpoints().getFirst();
+  }
+
+  final Dialer dialer() {
+    return endpoint -> context().clientBuilder(List.of(endpoint)).bareChannel();
+  }
+
+  private CommandContext context() {
+    return Objects.requireNonNull(parent).context;
+  }
+
+  final int workers() {
+    return connections * inFlight;
+  }
+}

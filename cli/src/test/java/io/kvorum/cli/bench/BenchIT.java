@@ -1,0 +1,97 @@
+package io.kvorum.cli.bench;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kvorum.cli.command.CommandHost;
+import io.kvorum.cli.command.CommandRunner;
+import io.kvorum.cli.command.CommandTree;
+import io.kvorum.cli.ctl.Ctl;
+import io.kvorum.server.EmbeddedMember;
+import io.kvorum.server.KvorumServer;
+import io.kvorum.server.TlsFlags;
+import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.transport.tls.TestCa;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Runs `kvorum bench` against a member with TLS and authentication.
+@Tag("slow")
+class BenchIT {
+  private static final String BRIEFLY = " --keys 50 --warm-up 0 --seconds 1";
+
+  private KvorumServer member;
+  private Map<String, String> environment;
+
+  private record Result(int exitCode, String output) {}
+
+  @BeforeEach
+  void start(@TempDir Path directory) throws Exception {
+    TestCa ca = new TestCa(directory.resolve("certificates"));
+    TlsConfig.KeyPair server = ca.issue("server", "127.0.0.1");
+    EmbeddedMember embedded = EmbeddedMember.in(directory, "alone");
+    String url = "https://127.0.0.1:" + embedded.clientPort();
+    member =
+        embedded
+            .builder(List.of(embedded))
+            .set("listen-client-urls", url)
+            .setAll(TlsFlags.of(server.certificate(), server.key()).forClients())
+            .start();
+    environment = Map.of("ETCDCTL_ENDPOINTS", url, "ETCDCTL_CACERT", ca.certificate().toString());
+    for (String command : List.of("user add root:secret", "auth enable")) {
+      Result result = run(Ctl::commands, command);
+      assertThat(result.exitCode()).as(result.output()).isZero();
+    }
+  }
+
+  @AfterEach
+  void stop() {
+    member.close();
+  }
+
+  @Test
+  void loadWithSetup_givenAUser_fillsAndReads() {
+    Result result = run(Bench::commands, "range --user root:secret" + BRIEFLY);
+
+    assertThat(result.exitCode()).as(result.output()).isZero();
+    assertThat(run(Ctl::commands, "get --user root:secret --prefix / --count-only -w fields"))
+        .extracting(Result::output)
+        .asString()
+        .contains("\"Count\" : 50");
+  }
+
+  @Test
+  void load_withoutAUser_failsAndNamesTheStatus() {
+    Result result = run(Bench::commands, "put" + BRIEFLY);
+
+    assertThat(result.exitCode()).isOne();
+    assertThat(result.output()).contains("with INVALID_ARGUMENT");
+  }
+
+  private Result run(CommandTree commands, String commandLine) {
+    ByteArrayOutputStream output = new ByteArrayOutputStream();
+    PrintStream out = new PrintStream(output, true, UTF_8);
+    CommandHost host =
+        new CommandHost(
+            InputStream.nullInputStream(),
+            out,
+            out,
+            environment,
+            () -> false,
+            CompletableFuture::new,
+            UnaryOperator.identity());
+    int exitCode = CommandRunner.run(commands, host, List.of(commandLine.split(" ")));
+    return new Result(exitCode, output.toString(UTF_8));
+  }
+}
