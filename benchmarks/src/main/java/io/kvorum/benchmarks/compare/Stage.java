@@ -114,7 +114,7 @@ record Stage(String name, Preload preload, Launcher launcher, List<BenchmarkCase
 
   private static Stage referenceLoad(ReferenceLoad load) {
     int connections = ReferenceLoad.CONNECTIONS;
-    Workload workload = load.workload(connections * load.inFlight());
+    Workload workload = load.workload(connections * load.inFlight(), /* compacts= */ true);
 
     return new Stage(
         load.label(),

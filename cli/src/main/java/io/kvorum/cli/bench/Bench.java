@@ -15,7 +15,9 @@ import picocli.CommandLine.ScopeType;
     abbreviateSynopsis = true,
     sortOptions = false,
     usageHelpWidth = 100,
-    description = "Measures any server that implements the etcd v3 API.",
+    description =
+        "Measures any server that implements the etcd v3 API. It writes keys under"
+            + " /registry/benchmark/, and leaves them there, so use a cluster that you can discard.",
     subcommands = {
       PutLoadCommand.class,
       RangeCommand.class,

@@ -4,6 +4,7 @@ import io.kvorum.benchmarks.load.KeepAliveWorkload;
 import io.kvorum.benchmarks.load.Workload;
 import java.time.Duration;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Visibility;
 import picocli.CommandLine.Option;
 
 @Command(
@@ -11,7 +12,11 @@ import picocli.CommandLine.Option;
     description = "Renews leases. Each in-flight operation has its own lease and stream.",
     sortOptions = false)
 final class KeepAliveCommand extends LoadCommand {
-  @Option(names = "--ttl", defaultValue = "60", description = "TTL in seconds (${DEFAULT-VALUE})")
+  @Option(
+      names = "--ttl",
+      defaultValue = "60",
+      description = "TTL in seconds",
+      showDefaultValue = Visibility.ALWAYS)
   private int ttlSeconds;
 
   @Override

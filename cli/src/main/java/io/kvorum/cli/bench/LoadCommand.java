@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Help.Visibility;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
@@ -27,18 +28,21 @@ abstract class LoadCommand implements Callable<Integer> {
 
   @Option(
       names = "--connections",
-      description = "number of HTTP/2 connections, spread over the endpoints (${DEFAULT-VALUE})")
+      description = "number of HTTP/2 connections, spread over the endpoints",
+      showDefaultValue = Visibility.ALWAYS)
   int connections = 1;
 
   @Option(
       names = "--in-flight",
-      description = "in-flight operations per connection (${DEFAULT-VALUE})")
+      description = "in-flight operations per connection",
+      showDefaultValue = Visibility.ALWAYS)
   int inFlight = 1;
 
   @Option(
       names = "--loops",
       defaultValue = "1",
-      description = "number of threads that share the connections (${DEFAULT-VALUE})")
+      description = "number of threads that share the connections",
+      showDefaultValue = Visibility.ALWAYS)
   private int eventLoops;
 
   @Option(
@@ -46,19 +50,22 @@ abstract class LoadCommand implements Callable<Integer> {
       defaultValue = "0",
       description =
           "fixed rate in operations per second; latency is measured from the scheduled time."
-              + " 0 runs a closed loop (${DEFAULT-VALUE})")
+              + " 0 runs a closed loop",
+      showDefaultValue = Visibility.ALWAYS)
   private double rate;
 
   @Option(
       names = "--warm-up",
       defaultValue = "5",
-      description = "warm-up time in seconds (${DEFAULT-VALUE})")
+      description = "warm-up time in seconds",
+      showDefaultValue = Visibility.ALWAYS)
   private int warmUpSeconds;
 
   @Option(
       names = "--seconds",
       defaultValue = "10",
-      description = "measurement time in seconds (${DEFAULT-VALUE})")
+      description = "measurement time in seconds",
+      showDefaultValue = Visibility.ALWAYS)
   private int seconds;
 
   @Option(

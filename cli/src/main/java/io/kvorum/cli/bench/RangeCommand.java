@@ -5,6 +5,7 @@ import io.kvorum.benchmarks.load.Workload;
 import java.io.IOException;
 import java.util.Locale;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Visibility;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -21,13 +22,15 @@ final class RangeCommand extends LoadCommand {
       defaultValue = "KEY",
       description =
           "KEY: a single key; SPAN: a range of --size keys; PAGE: all keys at one revision in"
-              + " pages of --size; STREAM: like SPAN, with RangeStream (${DEFAULT-VALUE})")
+              + " pages of --size; STREAM: like SPAN, with RangeStream",
+      showDefaultValue = Visibility.ALWAYS)
   private RangeWorkload.AccessPattern accessPattern = RangeWorkload.AccessPattern.KEY;
 
   @Option(
       names = "--size",
       defaultValue = "500",
-      description = "keys per response, except with KEY (${DEFAULT-VALUE})")
+      description = "keys per response, except with KEY",
+      showDefaultValue = Visibility.ALWAYS)
   private int size;
 
   @Option(names = "--serializable", description = "use serializable reads")

@@ -5,10 +5,16 @@ import io.kvorum.benchmarks.load.Workload;
 import java.io.IOException;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 
 @Command(sortOptions = false)
 final class ReferenceLoadCommand extends LoadCommand {
   private final ReferenceLoad load;
+
+  @Option(
+      names = "--compact",
+      description = "discard the history of all keys every 5 s, as the published comparisons do")
+  private boolean compacts;
 
   private ReferenceLoadCommand(ReferenceLoad load) {
     this.load = load;
@@ -26,7 +32,7 @@ final class ReferenceLoadCommand extends LoadCommand {
   @Override
   Workload workload() throws IOException, InterruptedException {
     load.preload(dialer(), endpoint());
-    return load.workload(workers());
+    return load.workload(workers(), compacts);
   }
 
   @Override

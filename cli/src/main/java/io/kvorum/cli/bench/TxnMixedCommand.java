@@ -3,6 +3,7 @@ package io.kvorum.cli.bench;
 import io.kvorum.benchmarks.load.TxnMixedWorkload;
 import io.kvorum.benchmarks.load.Workload;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Visibility;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -16,7 +17,8 @@ final class TxnMixedCommand extends LoadCommand {
   @Option(
       names = "--read-share",
       defaultValue = "0.5",
-      description = "fraction of transactions that read, from 0 to 1 (${DEFAULT-VALUE})")
+      description = "fraction of transactions that read, from 0 to 1",
+      showDefaultValue = Visibility.ALWAYS)
   private double readRatio;
 
   @Override

@@ -3,6 +3,7 @@ package io.kvorum.cli.bench;
 import io.kvorum.benchmarks.load.TxnPutWorkload;
 import io.kvorum.benchmarks.load.Workload;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Visibility;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -16,7 +17,8 @@ final class TxnPutCommand extends LoadCommand {
   @Option(
       names = "--puts",
       defaultValue = "10",
-      description = "keys per transaction (${DEFAULT-VALUE})")
+      description = "keys per transaction",
+      showDefaultValue = Visibility.ALWAYS)
   private int puts;
 
   @Override

@@ -3,6 +3,7 @@ package io.kvorum.cli.bench;
 import io.kvorum.benchmarks.load.FanOutWorkload;
 import io.kvorum.benchmarks.load.Workload;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Help.Visibility;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -19,13 +20,15 @@ final class WatchFanOutCommand extends LoadCommand {
   @Option(
       names = "--watchers",
       defaultValue = "1000",
-      description = "watchers per key (${DEFAULT-VALUE})")
+      description = "watchers per key",
+      showDefaultValue = Visibility.ALWAYS)
   private int watchers;
 
   @Option(
       names = "--streams",
       defaultValue = "1",
-      description = "number of streams that these watchers share (${DEFAULT-VALUE})")
+      description = "number of streams that these watchers share",
+      showDefaultValue = Visibility.ALWAYS)
   private int streams;
 
   @Override

@@ -62,13 +62,27 @@ class BenchIT {
 
   @Test
   void loadWithSetup_givenAUser_fillsAndReads() {
-    Result result = run(Bench::commands, "range --user root:secret" + BRIEFLY);
+    Result result = run(Bench::commands, "range --fill --user root:secret" + BRIEFLY);
 
     assertThat(result.exitCode()).as(result.output()).isZero();
     assertThat(run(Ctl::commands, "get --user root:secret --prefix / --count-only -w fields"))
         .extracting(Result::output)
         .asString()
         .contains("\"Count\" : 50");
+  }
+
+  /// With `--compact`, the first compaction comes after 2.5 s.
+  @Test
+  void referenceLoad_byDefault_leavesTheHistoryOfOtherKeys() {
+    assertThat(run(Ctl::commands, "put --user root:secret mine old").exitCode()).isZero();
+    assertThat(run(Ctl::commands, "put --user root:secret mine new").exitCode()).isZero();
+
+    Result result =
+        run(Bench::commands, "small --user root:secret --rate 100 --warm-up 0 --seconds 3");
+
+    assertThat(result.exitCode()).as(result.output()).isZero();
+    assertThat(run(Ctl::commands, "get --user root:secret mine --rev 2").output())
+        .isEqualTo("mine\nold\n");
   }
 
   @Test

@@ -60,15 +60,19 @@ public enum ReferenceLoad {
   }
 
   /// Returns the workload for the given number of workers.
-  public Workload workload(int workers) {
-    return switch (this) {
-      case PODS ->
-          new CompareAndPutWorkload(POD_KEYS, ValueGenerator.pods(), workers)
-              .with(connection -> PrefixWatcher.start(connection, POD_KEYS))
-              .with(PeriodicCompaction::start);
-      case LARGE -> new PutWorkload(LARGE_KEYS, LARGE_VALUES).with(PeriodicCompaction::start);
-      case BULK -> new TxnPutWorkload(SMALL_KEYS, SMALL_VALUES, BULK_PUTS).withNewKeys();
-      case SMALL -> new PutWorkload(SMALL_KEYS, SMALL_VALUES).with(PeriodicCompaction::start);
-    };
+  ///
+  /// @param compacts whether it also compacts the whole store's history, unless it only creates
+  ///   keys
+  public Workload workload(int workers, boolean compacts) {
+    Workload writes =
+        switch (this) {
+          case PODS ->
+              new CompareAndPutWorkload(POD_KEYS, ValueGenerator.pods(), workers)
+                  .with(connection -> PrefixWatcher.start(connection, POD_KEYS));
+          case LARGE -> new PutWorkload(LARGE_KEYS, LARGE_VALUES);
+          case BULK -> new TxnPutWorkload(SMALL_KEYS, SMALL_VALUES, BULK_PUTS).withNewKeys();
+          case SMALL -> new PutWorkload(SMALL_KEYS, SMALL_VALUES);
+        };
+    return compacts && this != BULK ? writes.with(PeriodicCompaction::start) : writes;
   }
 }
