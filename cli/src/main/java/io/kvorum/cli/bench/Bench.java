@@ -17,7 +17,8 @@ import picocli.CommandLine.ScopeType;
     usageHelpWidth = 100,
     description =
         "Measures any server that implements the etcd v3 API. It writes keys under"
-            + " /registry/benchmark/, and leaves them there, so use a cluster that you can discard.",
+            + " /registry/benchmark/, and leaves them there, so use a cluster that you can discard."
+            + " The timeout and the response limit apply only to one read that checks each endpoint. Exits with 1 if any operation fails.",
     subcommands = {
       PutLoadCommand.class,
       RangeCommand.class,

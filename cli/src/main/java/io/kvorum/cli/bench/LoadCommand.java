@@ -11,12 +11,18 @@ import io.kvorum.benchmarks.load.ValueGenerator;
 import io.kvorum.benchmarks.load.Workload;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
+import io.kvorum.cli.command.Rpcs;
+import io.kvorum.cli.output.OutputFormat;
+import io.kvorum.client.core.Get;
+import io.kvorum.proto.etcd.RangeRequest;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Help.Visibility;
 import picocli.CommandLine.Option;
@@ -109,6 +115,8 @@ abstract class LoadCommand implements Callable<Integer> {
             Duration.ofSeconds(seconds),
             rate,
             serverPids);
+    checkOutput();
+    checkEndpoints();
     Workload workload = workload();
     LoadResult result;
     try (LoadGenerator generator = new LoadGenerator(plan, ProgressBar.forTerminal())) {
@@ -122,7 +130,26 @@ abstract class LoadCommand implements Callable<Integer> {
     if (csv != null) {
       report.appendCsv(csv);
     }
-    return result.total().operations() > 0 ? 0 : 1;
+    return result.total().operations() > 0 && result.total().failed() == 0 ? 0 : 1;
+  }
+
+  private void checkOutput() {
+    if (context().format() != OutputFormat.SIMPLE) {
+      throw CommandException.badArguments("use --json FILE or --csv FILE instead of --write-out");
+    }
+    for (Path file : Stream.of(json, csv).filter(Objects::nonNull).toList()) {
+      if (!Files.isDirectory(file.toAbsolutePath().resolveSibling(""))) {
+        throw CommandException.badArguments("the directory of " + file + " does not exist");
+      }
+    }
+  }
+
+  /// A load only counts its failures, so one read comes first, and fails with the cause.
+  private void checkEndpoints() {
+    Get probe = new Get(RangeRequest.newBuilder().setKey(BenchmarkKeys.of(1).first()).build());
+    for (String endpoint : context().endpoints()) {
+      var _ = Rpcs.await(context().client(endpoint).kv().get(probe));
+    }
   }
 
   /// Writes every key once.

@@ -19,6 +19,7 @@ final class RangeCommand extends LoadCommand {
 
   @Parameters(
       paramLabel = "SHAPE",
+      arity = "0..1",
       defaultValue = "KEY",
       description =
           "KEY: a single key; SPAN: a range of --size keys; PAGE: all keys at one revision in"
@@ -36,7 +37,9 @@ final class RangeCommand extends LoadCommand {
   @Option(names = "--serializable", description = "use serializable reads")
   private boolean serializable;
 
-  @Option(names = "--fill", description = "write all keys first")
+  @Option(
+      names = "--fill",
+      description = "write all keys first; a read of missing keys fails with NOT_FOUND")
   private boolean fill;
 
   @Override

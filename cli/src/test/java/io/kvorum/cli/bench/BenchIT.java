@@ -25,6 +25,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Runs `kvorum bench` against a member with TLS and authentication.
 @Tag("slow")
@@ -85,12 +87,20 @@ class BenchIT {
         .isEqualTo("mine\nold\n");
   }
 
-  @Test
-  void load_withoutAUser_failsAndNamesTheStatus() {
-    Result result = run(Bench::commands, "put" + BRIEFLY);
+  @ParameterizedTest
+  @CsvSource({
+    "put, user name is empty",
+    "put --user root:wrong, authentication failed",
+    "put --user root:secret --value-size -1, a value must have 0 to",
+    "put --user root:secret --write-out json, instead of --write-out",
+    "put --user root:secret --json /no/such/file, does not exist",
+    "range --user root:secret, with NOT_FOUND"
+  })
+  void load_withAMistake_failsWithItsCause(String command, String cause) {
+    Result result = run(Bench::commands, command + BRIEFLY);
 
-    assertThat(result.exitCode()).isOne();
-    assertThat(result.output()).contains("with INVALID_ARGUMENT");
+    assertThat(result.exitCode()).isPositive();
+    assertThat(result.output()).contains(cause);
   }
 
   private Result run(CommandTree commands, String commandLine) {

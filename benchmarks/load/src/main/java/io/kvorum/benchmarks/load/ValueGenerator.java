@@ -11,10 +11,16 @@ import java.util.SplittableRandom;
 public interface ValueGenerator {
   int POD_BYTES = 8 << 10;
 
+  /// Far above what servers accept by default.
+  int MAX_BYTES = 64 << 20;
+
   ByteString next(SplittableRandom random);
 
   /// Returns a generator of incompressible values.
   static ValueGenerator random(int size) {
+    if (size < 0 || size > MAX_BYTES) {
+      throw new IllegalArgumentException("a value must have 0 to " + MAX_BYTES + " bytes: " + size);
+    }
     return random -> {
       // Several times faster than SplittableRandom.nextBytes, which stores one byte at a time.
       ByteBuffer value = ByteBuffer.allocate(size + Long.BYTES);
