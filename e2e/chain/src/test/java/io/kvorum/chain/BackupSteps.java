@@ -81,6 +81,9 @@ record BackupSteps(Chain chain) {
 
   /// Restores a point that is followed by changes of every kind, which must be discarded.
   void restoreArchive() throws IOException {
+    // Leases and users are restored as of a segment's end. They create no revision, so only a later
+    // one shows that their changes have been archived.
+    chain.writes().changeKeys();
     awaitArchived();
     long oldest = changeOnlyKeys();
     awaitArchived();
