@@ -48,7 +48,6 @@ record EmbeddedRun(Store store, Path directory) {
         .name("embedded")
         .dataDirectory(directory)
         .clientUrl(URI.create("http://127.0.0.1:" + port))
-        .peerUrl(URI.create("http://127.0.0.1:" + loopbackPort()))
         .set("quota-backend-bytes", CallsSuite.QUOTA_BYTES)
         .onFailure(Throwable::printStackTrace)
         .start();
