@@ -51,7 +51,7 @@ final class Store {
 
   /// @param size the number of objects, which the seed changes by up to a tenth
   Store(String name, int size, long seed) {
-    SplittableRandom random = new SplittableRandom(seed + size);
+    SplittableRandom random = new SplittableRandom(seed + name.hashCode());
     int count = (int) (size * random.nextDouble(0.9, 1.1));
     String root = "/" + name + "/";
     this.name = name;
