@@ -34,10 +34,8 @@ final class CacheSubscription<K, V> implements Subscription {
       Optional<KeyValue<K, V>> current = decode(after);
       return current
           .or(() -> previous)
-          .map(
-              any ->
-                  new WatchEvent<>(
-                      any.key(), revision, previous.orElse(null), current.orElse(null)));
+          .map(any ->
+              new WatchEvent<>(any.key(), revision, previous.orElse(null), current.orElse(null)));
     }
 
     private Optional<KeyValue<K, V>> decode(@Nullable CacheEntry<K, V> entry) {

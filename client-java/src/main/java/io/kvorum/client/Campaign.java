@@ -272,9 +272,8 @@ final class Campaign implements Leadership, ClientRuntime.Resource {
   private static boolean isCausedByStopping(Throwable failure) {
     return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
         .limit(MAX_CAUSES)
-        .anyMatch(
-            cause ->
-                cause instanceof InterruptedException
-                    || (cause instanceof ClientException e && STOPPING.contains(e.reason())));
+        .anyMatch(cause ->
+            cause instanceof InterruptedException
+                || (cause instanceof ClientException e && STOPPING.contains(e.reason())));
   }
 }

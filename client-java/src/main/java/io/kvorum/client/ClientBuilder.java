@@ -132,9 +132,8 @@ public final class ClientBuilder {
   /// `io.kvorum.client.micrometer.MicrometerCallListener`.
   public ClientBuilder callListener(CallListener listener) {
     requireNonNull(listener, "listener");
-    rpc.callObserver(
-        (method, latency, failure) ->
-            listener.onCall(method, latency, failure.map(Failures::reasonOf)));
+    rpc.callObserver((method, latency, failure) ->
+        listener.onCall(method, latency, failure.map(Failures::reasonOf)));
     return this;
   }
 

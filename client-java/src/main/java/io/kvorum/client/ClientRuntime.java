@@ -175,15 +175,13 @@ final class ClientRuntime {
         rpc.lease()
             .withTimeout(timeout)
             .revoke(leaseId)
-            .whenComplete(
-                (response, error) -> {
-                  if (error != null && canRetryRevoke(Failures.translate(error))) {
-                    rpc.retryLater(
-                        failures + 1, () -> revoke(leaseId, timeout, failures + 1, ended));
-                  } else {
-                    ended.complete(true);
-                  }
-                });
+            .whenComplete((response, error) -> {
+              if (error != null && canRetryRevoke(Failures.translate(error))) {
+                rpc.retryLater(failures + 1, () -> revoke(leaseId, timeout, failures + 1, ended));
+              } else {
+                ended.complete(true);
+              }
+            });
   }
 
   private boolean canRetryRevoke(ClientException failure) {

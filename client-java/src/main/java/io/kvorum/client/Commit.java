@@ -45,24 +45,23 @@ final class Commit {
             .thenCombine(
                 resolve(failure), (then, otherwise) -> condition.then(then).otherwise(otherwise))
             .thenCompose(this::send)
-            .whenComplete(
-                (response, error) -> {
-                  if (abandoned.isDone()) {
-                    return;
-                  }
-                  if (error == null) {
-                    result.complete(response);
-                  } else if (canReplaceLeases
-                      && Failures.translate(error).reason() == Reason.LEASE_LOST) {
-                    writer
-                        .runtime()
-                        .ttlLeases()
-                        .clear(); // a restore has lost a shared lease, or etcd has revoked it
-                    attempt(false);
-                  } else {
-                    result.completeExceptionally(error);
-                  }
-                });
+            .whenComplete((response, error) -> {
+              if (abandoned.isDone()) {
+                return;
+              }
+              if (error == null) {
+                result.complete(response);
+              } else if (canReplaceLeases
+                  && Failures.translate(error).reason() == Reason.LEASE_LOST) {
+                writer
+                    .runtime()
+                    .ttlLeases()
+                    .clear(); // a restore has lost a shared lease, or etcd has revoked it
+                attempt(false);
+              } else {
+                result.completeExceptionally(error);
+              }
+            });
   }
 
   private CompletableFuture<Op[]> resolve(List<Operation> operations) {
@@ -72,13 +71,12 @@ final class Commit {
             .map(op -> op.resolve(ttl -> leases.leaseFor(ttl, writer.timeout())))
             .toList();
     return CompletableFuture.allOf(resolved.toArray(CompletableFuture<?>[]::new))
-        .handle(
-            (granted, error) -> {
-              if (error != null) {
-                throw Failures.withOutcome(Failures.translate(error), Outcome.NOT_APPLIED);
-              }
-              return resolved.stream().map(CompletableFuture::join).toArray(Op[]::new);
-            });
+        .handle((granted, error) -> {
+          if (error != null) {
+            throw Failures.withOutcome(Failures.translate(error), Outcome.NOT_APPLIED);
+          }
+          return resolved.stream().map(CompletableFuture::join).toArray(Op[]::new);
+        });
   }
 
   private CompletableFuture<TxnResponse> send(Txn txn) {

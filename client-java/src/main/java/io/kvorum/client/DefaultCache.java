@@ -67,13 +67,12 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
   Cache<K, V> start() {
     runtime.register(this);
     Reflector reflector = new Reflector(runtime, range, loadTimeout, this, serial);
-    termination.onEnd(
-        failure -> {
-          runtime.unregister(this);
-          subscriptions.forEach(subscription -> subscription.termination().end(failure));
-          serial.execute(reflector::stop);
-          serial.execute(this::onSynced); // wakes the waiters
-        });
+    termination.onEnd(failure -> {
+      runtime.unregister(this);
+      subscriptions.forEach(subscription -> subscription.termination().end(failure));
+      serial.execute(reflector::stop);
+      serial.execute(this::onSynced); // wakes the waiters
+    });
     serial.execute(reflector::list);
     return this;
   }
@@ -146,19 +145,18 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
   public Subscription subscribe(Consumer<WatchEvent<K, V>> listener) {
     CacheSubscription<K, V> subscription =
         new CacheSubscription<>(requireNonNull(listener, "listener"), runtime.callbacks());
-    serial.execute(
-        () -> {
-          subscriptions.add(subscription);
-          subscription.termination().onEnd(failure -> subscriptions.remove(subscription));
-          if (termination.hasEnded()) {
-            subscription.termination().end(termination.failure());
-            return;
-          }
-          List<Change<K, V>> initial = new ArrayList<>();
-          entries.forEach(
-              (key, entry) -> initial.add(new Change<>(key, null, entry, entry.modRevision())));
-          subscription.enqueue(initial);
-        });
+    serial.execute(() -> {
+      subscriptions.add(subscription);
+      subscription.termination().onEnd(failure -> subscriptions.remove(subscription));
+      if (termination.hasEnded()) {
+        subscription.termination().end(termination.failure());
+        return;
+      }
+      List<Change<K, V>> initial = new ArrayList<>();
+      entries.forEach(
+          (key, entry) -> initial.add(new Change<>(key, null, entry, entry.modRevision())));
+      subscription.enqueue(initial);
+    });
     return subscription;
   }
 

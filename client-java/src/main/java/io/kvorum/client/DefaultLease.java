@@ -107,11 +107,10 @@ final class DefaultLease implements Lease, ClientRuntime.Resource {
     var unused =
         runtime
             .revoke(id(), timeout)
-            .thenRun(
-                () -> {
-                  runtime.unregister(this);
-                  revoked.complete(true);
-                });
+            .thenRun(() -> {
+              runtime.unregister(this);
+              revoked.complete(true);
+            });
     return true;
   }
 }

@@ -51,11 +51,8 @@ final class DefaultPermit implements Permit {
   public CompletionStage<ClientException> lost() {
     return handle
         .lost()
-        .thenApply(
-            reason ->
-                runtime.isClosed()
-                    ? Failures.closed(Outcome.NOT_APPLIED)
-                    : Failures.translate(reason))
+        .thenApply(reason ->
+            runtime.isClosed() ? Failures.closed(Outcome.NOT_APPLIED) : Failures.translate(reason))
         .thenApplyAsync(reason -> reason, runtime.callbacks());
   }
 

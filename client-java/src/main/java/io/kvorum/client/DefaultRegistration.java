@@ -197,11 +197,10 @@ final class DefaultRegistration<V> implements Registration<V>, ClientRuntime.Res
         deleteIfDetached()
             .handle((response, error) -> true)
             .thenCompose(attempted -> runtime.revoke(leaseId, timeout))
-            .thenRun(
-                () -> {
-                  runtime.unregister(this);
-                  revoked.complete(true);
-                });
+            .thenRun(() -> {
+              runtime.unregister(this);
+              revoked.complete(true);
+            });
   }
 
   /// Revoking the lease would miss a key that a plain put has just detached from it.
@@ -257,11 +256,10 @@ final class DefaultRegistration<V> implements Registration<V>, ClientRuntime.Res
               .withTimeout(timeout)
               .grant(leaseId, ttl)
               .thenApply(granted -> true)
-              .exceptionallyCompose(
-                  error ->
-                      Failures.isLeaseExists(error)
-                          ? CompletableFuture.completedFuture(false)
-                          : CompletableFuture.failedFuture(error)),
+              .exceptionallyCompose(error ->
+                  Failures.isLeaseExists(error)
+                      ? CompletableFuture.completedFuture(false)
+                      : CompletableFuture.failedFuture(error)),
           granted -> putKey(Math.max(watchRevision, ownedRevision())));
     }
 
@@ -303,16 +301,14 @@ final class DefaultRegistration<V> implements Registration<V>, ClientRuntime.Res
 
     private <T> void then(CompletableFuture<T> step, Consumer<T> next) {
       var unused =
-          step.whenComplete(
-              (result, error) ->
-                  serial.execute(
-                      () -> {
-                        if (error != null) {
-                          onFailure(runtime.translate(error));
-                        } else if (!abandoned && !termination.hasEnded()) {
-                          next.accept(result);
-                        }
-                      }));
+          step.whenComplete((result, error) ->
+              serial.execute(() -> {
+                if (error != null) {
+                  onFailure(runtime.translate(error));
+                } else if (!abandoned && !termination.hasEnded()) {
+                  next.accept(result);
+                }
+              }));
     }
 
     @Override

@@ -67,12 +67,11 @@ final class SharedSession implements ClientRuntime.Resource {
     return rpc.lease()
         .withTimeout(timeout)
         .grantAndKeepAlive(ttl)
-        .thenApply(
-            keepAlive -> {
-              Session session = new Session(rpc, keepAlive);
-              var unused = keepAlive.lost().thenCompose(reason -> discard(session));
-              return session;
-            });
+        .thenApply(keepAlive -> {
+          Session session = new Session(rpc, keepAlive);
+          var unused = keepAlive.lost().thenCompose(reason -> discard(session));
+          return session;
+        });
   }
 
   /// The cluster can still have a session that the client has given up, and its keys would block

@@ -45,12 +45,11 @@ record StoreCall<R, T>(
     CompletableFuture<R> rpc = send.get();
     CompletableFuture<T> result = new RpcFuture<>(() -> rpc.cancel(false));
     var unused =
-        rpc.whenComplete(
-            (response, failure) -> {
-              if (!rpc.isCancelled()) {
-                runtime.callbacks().execute(() -> complete(result, rpc));
-              }
-            });
+        rpc.whenComplete((response, failure) -> {
+          if (!rpc.isCancelled()) {
+            runtime.callbacks().execute(() -> complete(result, rpc));
+          }
+        });
     return result;
   }
 

@@ -70,17 +70,16 @@ final class TtlLeases {
         client
             .withTimeout(timeout)
             .grant(SharedLeaseIds.next(random), leaseTtl)
-            .whenComplete(
-                (granted, failure) -> {
-                  if (failure == null) {
-                    created.id.complete(granted.getID());
-                    return;
-                  }
-                  synchronized (leases) {
-                    leases.remove(now.plus(leaseTtl), created);
-                  }
-                  created.id.completeExceptionally(failure);
-                });
+            .whenComplete((granted, failure) -> {
+              if (failure == null) {
+                created.id.complete(granted.getID());
+                return;
+              }
+              synchronized (leases) {
+                leases.remove(now.plus(leaseTtl), created);
+              }
+              created.id.completeExceptionally(failure);
+            });
     return created.id;
   }
 

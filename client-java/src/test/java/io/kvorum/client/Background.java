@@ -15,11 +15,10 @@ record Background<T>(Thread thread, CompletableFuture<T> result) {
   }
 
   static Background<Boolean> run(Runnable call) {
-    return call(
-        () -> {
-          call.run();
-          return true;
-        });
+    return call(() -> {
+      call.run();
+      return true;
+    });
   }
 
   /// Waits for the result. Throws a `CompletionException` if the call has failed.

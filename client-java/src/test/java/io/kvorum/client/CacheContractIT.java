@@ -64,11 +64,10 @@ class CacheContractIT {
 
     namespace
         .client()
-        .transaction(
-            transaction -> {
-              List.of("a", "b", "c").forEach(key -> transaction.put(key, "v".repeat(20_000)));
-              return true;
-            });
+        .transaction(transaction -> {
+          List.of("a", "b", "c").forEach(key -> transaction.put(key, "v".repeat(20_000)));
+          return true;
+        });
 
     eventually().until(() -> cache.contents().keyValues().size() == 3);
   }
@@ -130,10 +129,9 @@ class CacheContractIT {
       client
           .cachePrefix("")
           .subscribe(
-              listener.andThen(
-                  event -> {
-                    throw new AssertionError("bug");
-                  }));
+              listener.andThen(event -> {
+                throw new AssertionError("bug");
+              }));
 
       client.put("k", "1");
       listener.awaitEvents("k=1");

@@ -46,11 +46,10 @@ class ConnectionIT {
                 .timeout(TIMEOUT)
                 .build()) {
       eventually()
-          .until(
-              () -> {
-                client.put("k", "v");
-                return first.get("k").isPresent() && second.get("k").isPresent();
-              });
+          .until(() -> {
+            client.put("k", "v");
+            return first.get("k").isPresent() && second.get("k").isPresent();
+          });
     }
   }
 
@@ -60,10 +59,9 @@ class ConnectionIT {
       KeyValueStore<String, String> impatient = client.withTimeout(Duration.ofMillis(200));
 
       eventually()
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(() -> impatient.watchKey("k", new RecordingListener<>()))
-                      .hasMessageContaining("http://127.0.0.1:1: Connection refused"));
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> impatient.watchKey("k", new RecordingListener<>()))
+                  .hasMessageContaining("http://127.0.0.1:1: Connection refused"));
     }
   }
 
@@ -123,11 +121,10 @@ class ConnectionIT {
   void connectionStateListener_throws_receivesLaterStates(TestCluster kvorum) {
     List<ConnectionState> states = new CopyOnWriteArrayList<>();
     try (KvorumClient client = builder(kvorum).build()) {
-      client.onConnectionState(
-          state -> {
-            states.add(state);
-            throw new AssertionError("no");
-          });
+      client.onConnectionState(state -> {
+        states.add(state);
+        throw new AssertionError("no");
+      });
     }
 
     eventually().until(() -> states.contains(ConnectionState.CLOSED));
@@ -163,13 +160,10 @@ class ConnectionIT {
     }
 
     assertThat(registry.get("kvorum.client.calls").timers())
-        .map(
-            timer ->
-                "%s %s %d"
-                    .formatted(
-                        timer.getId().getTag("method"),
-                        timer.getId().getTag("result"),
-                        timer.count()))
+        .map(timer ->
+            "%s %s %d"
+                .formatted(
+                    timer.getId().getTag("method"), timer.getId().getTag("result"), timer.count()))
         .containsExactlyInAnyOrder(
             "etcdserverpb.KV/Put OK 2", "etcdserverpb.KV/Range FUTURE_REVISION 1");
   }

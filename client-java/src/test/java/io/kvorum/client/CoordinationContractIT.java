@@ -360,11 +360,10 @@ class CoordinationContractIT {
     DistributedLock lock = client.getLock("queue");
     var interruptible = Background.call(() -> catchThrowable(lock::lockInterruptibly));
     var uninterruptible =
-        Background.call(
-            () -> {
-              lock.lock();
-              return Thread.interrupted() && lock.isHeldByCurrentThread();
-            });
+        Background.call(() -> {
+          lock.lock();
+          return Thread.interrupted() && lock.isHeldByCurrentThread();
+        });
     awaitQueueLength(3);
 
     interruptible.thread().interrupt();

@@ -254,9 +254,8 @@ class CoordinationFaultsIT {
     AtomicInteger rejections = new AtomicInteger();
     try (KvorumClient candidate =
         KvorumClient.builder(kvorum.endpoints())
-            .callListener(
-                (method, latency, failure) ->
-                    failure.ifPresent(reason -> rejections.incrementAndGet()))
+            .callListener((method, latency, failure) ->
+                failure.ifPresent(reason -> rejections.incrementAndGet()))
             .build()) {
       Leadership leader;
 

@@ -74,11 +74,10 @@ class FenceContractIT {
             () -> fenced.deletePrefix(""),
             () -> fenced.update("k", value -> "new"),
             () ->
-                fenced.transaction(
-                    txn -> {
-                      txn.delete("k");
-                      return "done";
-                    }),
+                fenced.transaction(txn -> {
+                  txn.delete("k");
+                  return "done";
+                }),
             () -> fenced.async().put("k", "new").join(),
             () -> fenced.async().put("k", "new", lease).join(),
             () -> fenced.async().putIfAbsent("absent", "new").join(),

@@ -30,13 +30,12 @@ class PublicSignaturesTest {
     List<String> leaks =
         api.stream()
             .flatMap(PublicSignaturesTest::signatures)
-            .filter(
-                signature ->
-                    QUALIFIED_NAME
-                        .matcher(signature)
-                        .results()
-                        .map(MatchResult::group)
-                        .anyMatch(name -> !name.matches("javax?\\..*") && !apiNames.contains(name)))
+            .filter(signature ->
+                QUALIFIED_NAME
+                    .matcher(signature)
+                    .results()
+                    .map(MatchResult::group)
+                    .anyMatch(name -> !name.matches("javax?\\..*") && !apiNames.contains(name)))
             .toList();
 
     assertThat(api).contains(KvorumClient.class, Cache.Contents.class);

@@ -30,11 +30,10 @@ class RedeploymentIT {
     await()
         .atMost(Duration.ofSeconds(20))
         .pollInterval(Duration.ofSeconds(1))
-        .until(
-            () -> {
-              System.gc();
-              return loader.refersTo(null);
-            });
+        .until(() -> {
+          System.gc();
+          return loader.refersTo(null);
+        });
   }
 
   private static WeakReference<ClassLoader> deployAndUndeploy(URI endpoint, String prefix)

@@ -100,12 +100,11 @@ class RegistrationFaultsIT {
     Fault full = kvorum.raiseNoSpace();
     client.delete("k");
     eventually()
-        .untilAsserted(
-            () ->
-                assertFails(
-                    Reason.NO_SPACE,
-                    Outcome.UNKNOWN,
-                    () -> client.withTimeout(Duration.ofMillis(300)).register("l", "v", TTL)));
+        .untilAsserted(() ->
+            assertFails(
+                Reason.NO_SPACE,
+                Outcome.UNKNOWN,
+                () -> client.withTimeout(Duration.ofMillis(300)).register("l", "v", TTL)));
     full.close();
 
     awaitKey();

@@ -23,11 +23,10 @@ class ScanContractIT {
     List<String> keys = IntStream.range(1000, 1000 + count).mapToObj(String::valueOf).toList();
     for (int from = 0; from < count; from += 100) {
       List<String> batch = keys.subList(from, Math.min(count, from + 100));
-      client.transaction(
-          txn -> {
-            batch.forEach(key -> txn.put(key, value));
-            return batch;
-          });
+      client.transaction(txn -> {
+        batch.forEach(key -> txn.put(key, value));
+        return batch;
+      });
     }
     return keys;
   }

@@ -173,13 +173,11 @@ class StoreContractIT {
   void ttl_manyPuts_shareFewLeases(TestNamespace namespace) {
     AtomicInteger grants = new AtomicInteger();
     KvorumClient client =
-        namespace.connect(
-            builder ->
-                builder
-                    .namespace(namespace.prefix())
-                    .callListener(
-                        (method, latency, failure) ->
-                            grants.addAndGet(method.endsWith("LeaseGrant") ? 1 : 0)));
+        namespace.connect(builder ->
+            builder
+                .namespace(namespace.prefix())
+                .callListener((method, latency, failure) ->
+                    grants.addAndGet(method.endsWith("LeaseGrant") ? 1 : 0)));
 
     for (int i = 0; i < 50; i++) {
       client.put("k", "v", Duration.ofHours(1).minusMillis(i));
@@ -218,20 +216,18 @@ class StoreContractIT {
     Map<String, ClientException> failures = new ConcurrentHashMap<>();
 
     IntStream.range(0, 32)
-        .mapToObj(
-            writer ->
-                Background.run(
-                    () -> {
-                      for (int i = 0; ; i++) {
-                        String key = writer + "/" + i;
-                        try {
-                          client.put(key, value);
-                        } catch (ClientException e) {
-                          failures.put(key, e);
-                          return;
-                        }
-                      }
-                    }))
+        .mapToObj(writer ->
+            Background.run(() -> {
+              for (int i = 0; ; i++) {
+                String key = writer + "/" + i;
+                try {
+                  client.put(key, value);
+                } catch (ClientException e) {
+                  failures.put(key, e);
+                  return;
+                }
+              }
+            }))
         .toList()
         .forEach(Background::join);
 

@@ -132,24 +132,23 @@ class StoreFaultsIT {
   void compactionDuringTransaction_functionThrowsOrSwallowsIt_startsOver() {
     client.put("b", "v");
 
-    client.transaction(
-        txn -> {
-          txn.get("a");
-          if (attempts.incrementAndGet() <= 2) {
-            client.put("unrelated", "v");
-            kvorum.compact();
-          }
-          try {
-            txn.put("copy", txn.get("b").orElseThrow());
-          } catch (ClientException e) {
-            assertThat(e.reason()).isEqualTo(Reason.COMPACTED);
-            if (attempts.get() == 1) {
-              throw e;
-            }
-            txn.put("copy", "a fallback");
-          }
-          return "done";
-        });
+    client.transaction(txn -> {
+      txn.get("a");
+      if (attempts.incrementAndGet() <= 2) {
+        client.put("unrelated", "v");
+        kvorum.compact();
+      }
+      try {
+        txn.put("copy", txn.get("b").orElseThrow());
+      } catch (ClientException e) {
+        assertThat(e.reason()).isEqualTo(Reason.COMPACTED);
+        if (attempts.get() == 1) {
+          throw e;
+        }
+        txn.put("copy", "a fallback");
+      }
+      return "done";
+    });
 
     assertThat(client.get("copy").orElseThrow().value()).isEqualTo("v");
   }
@@ -162,10 +161,8 @@ class StoreFaultsIT {
     // A stall can make a single request time out instead.
     await()
         .atMost(MINUTE)
-        .untilAsserted(
-            () ->
-                assertFails(
-                    Reason.CONFLICT, NOT_APPLIED, () -> impatient.update("k", conflicting)));
+        .untilAsserted(() ->
+            assertFails(Reason.CONFLICT, NOT_APPLIED, () -> impatient.update("k", conflicting)));
   }
 
   @Test
@@ -204,11 +201,10 @@ class StoreFaultsIT {
     client.put("k", "v");
     member.blockClients();
     FutureTask<Boolean> interrupted =
-        new FutureTask<>(
-            () -> {
-              assertFails(Reason.INTERRUPTED, UNKNOWN, () -> client.put("k", "new"));
-              return Thread.interrupted();
-            });
+        new FutureTask<>(() -> {
+          assertFails(Reason.INTERRUPTED, UNKNOWN, () -> client.put("k", "new"));
+          return Thread.interrupted();
+        });
     Thread caller = new Thread(interrupted);
     caller.start();
     await().atMost(MINUTE).until(() -> caller.getState() == Thread.State.WAITING);

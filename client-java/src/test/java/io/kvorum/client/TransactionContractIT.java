@@ -82,16 +82,15 @@ class TransactionContractIT {
     client.put("a", "1");
     List<String> seen = new ArrayList<>();
 
-    client.transaction(
-        txn -> {
-          String a = txn.get("a").orElseThrow();
-          if (attempts.incrementAndGet() == 1) {
-            client.put("b", "2"); // only a key that was absent conflicts
-          }
-          seen.add(a + txn.get("b").orElse("-"));
-          txn.put("c", String.join(",", seen));
-          return a;
-        });
+    client.transaction(txn -> {
+      String a = txn.get("a").orElseThrow();
+      if (attempts.incrementAndGet() == 1) {
+        client.put("b", "2"); // only a key that was absent conflicts
+      }
+      seen.add(a + txn.get("b").orElse("-"));
+      txn.put("c", String.join(",", seen));
+      return a;
+    });
 
     assertThat(client.get("c").orElseThrow().value()).isEqualTo("1-,12");
   }
@@ -102,15 +101,14 @@ class TransactionContractIT {
     client.put("b", "old");
 
     List<Optional<String>> seen =
-        client.transaction(
-            txn -> {
-              txn.put("a", "first");
-              txn.delete("a");
-              txn.put("a", "last", lease);
-              txn.put("b", "new");
-              txn.delete("b");
-              return List.of(txn.get("a"), txn.get("b"));
-            });
+        client.transaction(txn -> {
+          txn.put("a", "first");
+          txn.delete("a");
+          txn.put("a", "last", lease);
+          txn.put("b", "new");
+          txn.delete("b");
+          return List.of(txn.get("a"), txn.get("b"));
+        });
 
     assertThat(seen).containsExactly(Optional.of("last"), Optional.empty());
     assertThat(client.scanPrefix("")).extracting(KeyValue::value).containsExactly("last");
@@ -122,12 +120,11 @@ class TransactionContractIT {
     client.put("k", "old");
 
     Optional<String> seen =
-        client.transaction(
-            txn -> {
-              txn.get("k");
-              client.put("k", "new");
-              return txn.get("k");
-            });
+        client.transaction(txn -> {
+          txn.get("k");
+          client.put("k", "new");
+          return txn.get("k");
+        });
 
     assertThat(seen).contains("old");
   }
@@ -141,13 +138,11 @@ class TransactionContractIT {
             "from another call in the function",
             null);
 
-    assertThatThrownBy(
-            () ->
-                client.transaction(
-                    txn -> {
-                      txn.put("k", "v");
-                      throw failure;
-                    }))
+    assertThatThrownBy(() ->
+            client.transaction(txn -> {
+              txn.put("k", "v");
+              throw failure;
+            }))
         .isSameAs(failure);
 
     assertThat(client.get("k")).isEmpty();
@@ -166,11 +161,10 @@ class TransactionContractIT {
         Reason.TOO_LARGE,
         NOT_APPLIED,
         () ->
-            client.transaction(
-                txn -> {
-                  IntStream.range(0, 129).forEach(i -> txn.put("k" + i, "v"));
-                  return "done";
-                }));
+            client.transaction(txn -> {
+              IntStream.range(0, 129).forEach(i -> txn.put("k" + i, "v"));
+              return "done";
+            }));
   }
 
   @ContractTest
@@ -257,13 +251,12 @@ class TransactionContractIT {
     assertThat(client.async().updateIfUnchanged("async", "2", revision).join()).isPresent();
     assertThat(client.async().deleteIfUnchanged("async", revision).join()).isFalse();
     client.newBatch().then(branch -> branch.update("batch", "2")).commitAsync().join();
-    client.transaction(
-        txn -> {
-          txn.put("buffered", "1", hour);
-          txn.update("buffered", value -> "2");
-          txn.update("stored", value -> "2");
-          return true;
-        });
+    client.transaction(txn -> {
+      txn.put("buffered", "1", hour);
+      txn.update("buffered", value -> "2");
+      txn.update("stored", value -> "2");
+      return true;
+    });
 
     assertThat(client.scanPrefix(""))
         .hasSize(4)

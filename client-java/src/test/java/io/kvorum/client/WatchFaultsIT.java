@@ -88,16 +88,15 @@ class WatchFaultsIT {
     cache.awaitSynced(TIMEOUT);
     listener.awaitEvents("changed=1", "deleted=1", "same=1");
 
-    whileDisconnected(
-        () -> {
-          eventually().until(() -> !cache.isSynced());
-          write("changed", "2");
-          write("new", "1");
-          eventually().ignoreExceptions().untilAsserted(() -> writer.delete("deleted"));
-          kvorum.compact();
-          writer.get("same"); // outlasts the compaction on the leader
-          assertThat(cache.get("deleted")).isPresent();
-        });
+    whileDisconnected(() -> {
+      eventually().until(() -> !cache.isSynced());
+      write("changed", "2");
+      write("new", "1");
+      eventually().ignoreExceptions().untilAsserted(() -> writer.delete("deleted"));
+      kvorum.compact();
+      writer.get("same"); // outlasts the compaction on the leader
+      assertThat(cache.get("deleted")).isPresent();
+    });
 
     listener.awaitEvents("changed=1", "deleted=1", "same=1", "changed=2", "new=1", "-deleted");
     cache.awaitSynced(TIMEOUT);
@@ -139,15 +138,13 @@ class WatchFaultsIT {
   private void write(String key, String value) {
     eventually()
         .ignoreExceptions()
-        .until(
-            () ->
-                writer.transaction(
-                    transaction -> {
-                      if (!transaction.get(key).equals(Optional.of(value))) {
-                        transaction.put(key, value);
-                      }
-                      return true;
-                    }));
+        .until(() ->
+            writer.transaction(transaction -> {
+              if (!transaction.get(key).equals(Optional.of(value))) {
+                transaction.put(key, value);
+              }
+              return true;
+            }));
   }
 
   private void whileDisconnected(Runnable action) {

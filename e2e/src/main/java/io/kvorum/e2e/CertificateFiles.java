@@ -138,13 +138,12 @@ public final class CertificateFiles {
   /// The server flags that require mutual TLS from both clients and peers, using these files.
   public List<String> flags() {
     return Stream.of("", "peer-")
-        .flatMap(
-            prefix ->
-                Stream.of(
-                    "--%scert-file=%s".formatted(prefix, certificate()),
-                    "--%skey-file=%s".formatted(prefix, key()),
-                    "--%strusted-ca-file=%s".formatted(prefix, trustedCas()),
-                    "--%sclient-cert-auth".formatted(prefix)))
+        .flatMap(prefix ->
+            Stream.of(
+                "--%scert-file=%s".formatted(prefix, certificate()),
+                "--%skey-file=%s".formatted(prefix, key()),
+                "--%strusted-ca-file=%s".formatted(prefix, trustedCas()),
+                "--%sclient-cert-auth".formatted(prefix)))
         .toList();
   }
 

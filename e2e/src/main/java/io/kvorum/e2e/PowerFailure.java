@@ -136,27 +136,26 @@ public final class PowerFailure {
   private Map<String, FileState> replayJournal() throws IOException {
     Map<String, FileState> files = new TreeMap<>();
     try (Stream<String> lines = Files.lines(journal)) {
-      lines.forEach(
-          line -> {
-            String[] fields = line.split(" ", -1);
-            FileState file =
-                files.computeIfAbsent(
-                    fields[1], name -> new FileState(sizesAtStart.getOrDefault(name, 0L)));
-            long number = Long.parseLong(fields[2]);
-            switch (fields[0]) {
-              case "O" ->
-                  file.overwrites.add(
-                      new Overwrite(
-                          number, number + Long.parseLong(fields[3]), Long.parseLong(fields[4])));
-              case "W" -> {} // the file may have grown
-              case "S" -> {
-                file.overwrites.clear();
-                file.syncedSize = number;
-              }
-              case "T" -> file.syncedSize = Math.min(file.syncedSize, number);
-              default -> throw new IllegalStateException(line);
-            }
-          });
+      lines.forEach(line -> {
+        String[] fields = line.split(" ", -1);
+        FileState file =
+            files.computeIfAbsent(
+                fields[1], name -> new FileState(sizesAtStart.getOrDefault(name, 0L)));
+        long number = Long.parseLong(fields[2]);
+        switch (fields[0]) {
+          case "O" ->
+              file.overwrites.add(
+                  new Overwrite(
+                      number, number + Long.parseLong(fields[3]), Long.parseLong(fields[4])));
+          case "W" -> {} // the file may have grown
+          case "S" -> {
+            file.overwrites.clear();
+            file.syncedSize = number;
+          }
+          case "T" -> file.syncedSize = Math.min(file.syncedSize, number);
+          default -> throw new IllegalStateException(line);
+        }
+      });
     }
     return files;
   }

@@ -82,10 +82,9 @@ public final class S3Server implements AutoCloseable {
         Polling.await("SeaweedFS")
             .atMost(Duration.ofMinutes(2))
             .ignoreExceptions()
-            .until(
-                () ->
-                    http.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode()
-                        < 300);
+            .until(() ->
+                http.send(request.build(), HttpResponse.BodyHandlers.discarding()).statusCode()
+                    < 300);
       }
     } catch (RuntimeException e) {
       close();

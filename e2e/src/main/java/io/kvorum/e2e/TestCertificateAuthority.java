@@ -33,15 +33,14 @@ public final class TestCertificateAuthority {
   /// @param name the CA's common name, which must be unique among CAs that are trusted together
   public TestCertificateAuthority(String name) {
     root =
-        unchecked(
-            () ->
-                template(name, Instant.now().plus(VALIDITY))
-                    .setIsCertificateAuthority(true)
-                    .setKeyUsage(
-                        true,
-                        CertificateBuilder.KeyUsage.keyCertSign,
-                        CertificateBuilder.KeyUsage.cRLSign)
-                    .buildSelfSigned());
+        unchecked(() ->
+            template(name, Instant.now().plus(VALIDITY))
+                .setIsCertificateAuthority(true)
+                .setKeyUsage(
+                    true,
+                    CertificateBuilder.KeyUsage.keyCertSign,
+                    CertificateBuilder.KeyUsage.cRLSign)
+                .buildSelfSigned());
   }
 
   /// Issues a valid certificate with a new key.
@@ -71,11 +70,9 @@ public final class TestCertificateAuthority {
     if (hosts.length > 0) { // the builder's own methods reject wildcards and underscores
       GeneralName[] names =
           Stream.of(hosts)
-              .map(
-                  host ->
-                      new GeneralName(
-                          host.matches(IP_ADDRESS) ? GeneralName.iPAddress : GeneralName.dNSName,
-                          host))
+              .map(host ->
+                  new GeneralName(
+                      host.matches(IP_ADDRESS) ? GeneralName.iPAddress : GeneralName.dNSName, host))
               .toArray(GeneralName[]::new);
       certificate.addExtensionOctetString(
           Extension.subjectAlternativeName.getId(),
@@ -103,12 +100,11 @@ public final class TestCertificateAuthority {
     for (X509Bundle certificate : revoked) {
       crl.addCRLEntry(certificate.getCertificate().getSerialNumber(), now, CRLReason.unspecified);
     }
-    return unchecked(
-        () ->
-            crl.build(
-                    new JcaContentSignerBuilder("SHA256withECDSA")
-                        .build(root.getKeyPair().getPrivate()))
-                .getEncoded());
+    return unchecked(() ->
+        crl.build(
+                new JcaContentSignerBuilder("SHA256withECDSA")
+                    .build(root.getKeyPair().getPrivate()))
+            .getEncoded());
   }
 
   /// The CA certificate, in PEM format.

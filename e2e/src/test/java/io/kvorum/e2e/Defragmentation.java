@@ -27,10 +27,9 @@ public final class Defragmentation {
       throws IOException, InterruptedException {
     double target = member.metric(FINISHED) + 2; // the first may have started before this call
     await("a defragmentation")
-        .until(
-            () -> {
-              request.run();
-              return member.metric(FINISHED) >= target;
-            });
+        .until(() -> {
+          request.run();
+          return member.metric(FINISHED) >= target;
+        });
   }
 }

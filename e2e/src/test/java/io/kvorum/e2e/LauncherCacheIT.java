@@ -53,12 +53,11 @@ class LauncherCacheIT {
   @AfterEach
   void stopTraining() {
     Polling.await("no training run is left")
-        .until(
-            () -> {
-              List<ProcessHandle> survivors = runningScripts().toList();
-              survivors.forEach(ProcessHandle::destroyForcibly);
-              return survivors.isEmpty();
-            });
+        .until(() -> {
+          List<ProcessHandle> survivors = runningScripts().toList();
+          survivors.forEach(ProcessHandle::destroyForcibly);
+          return survivors.isEmpty();
+        });
   }
 
   private Stream<ProcessHandle> runningScripts() {

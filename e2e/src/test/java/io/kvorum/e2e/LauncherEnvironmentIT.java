@@ -42,10 +42,9 @@ class LauncherEnvironmentIT {
       String environment = Processes.run(command);
 
       assertThat(environment.lines())
-          .filteredOn(
-              line ->
-                  line.matches(
-                      "(TZ|LC_\\w+|MALLOC_\\w+|ROCKSDB_\\w+|\\w*JAVA_\\w*OPTIONS|_KVORUM\\w+)=.*"))
+          .filteredOn(line ->
+              line.matches(
+                  "(TZ|LC_\\w+|MALLOC_\\w+|ROCKSDB_\\w+|\\w*JAVA_\\w*OPTIONS|_KVORUM\\w+)=.*"))
           .containsExactly(variable);
     }
   }

@@ -113,13 +113,12 @@ class LauncherIT {
     started.forEach(Process::destroyForcibly);
     await()
         .atMost(Duration.ofMinutes(1))
-        .until(
-            () -> {
-              List<ProcessHandle> survivors =
-                  ProcessHandle.allProcesses().filter(this::runsFromTestDirectory).toList();
-              survivors.forEach(ProcessHandle::destroyForcibly);
-              return survivors.isEmpty();
-            });
+        .until(() -> {
+          List<ProcessHandle> survivors =
+              ProcessHandle.allProcesses().filter(this::runsFromTestDirectory).toList();
+          survivors.forEach(ProcessHandle::destroyForcibly);
+          return survivors.isEmpty();
+        });
   }
 
   private boolean runsFromTestDirectory(ProcessHandle process) {

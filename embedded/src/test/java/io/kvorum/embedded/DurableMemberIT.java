@@ -96,10 +96,9 @@ class DurableMemberIT {
 
       await()
           .atMost(TIMEOUT)
-          .untilAsserted(
-              () ->
-                  assertThatThrownBy(client.jetcd().getKVClient().get(bytes("key"), old)::join)
-                      .hasMessageContaining("compacted"));
+          .untilAsserted(() ->
+              assertThatThrownBy(client.jetcd().getKVClient().get(bytes("key"), old)::join)
+                  .hasMessageContaining("compacted"));
     }
   }
 
@@ -177,11 +176,10 @@ class DurableMemberIT {
         DurableMember second =
             durable("b")
                 .join(first.endpoints().getFirst())
-                .onFailure(
-                    cause -> {
-                      started.join().close();
-                      closed.complete(cause);
-                    })
+                .onFailure(cause -> {
+                  started.join().close();
+                  closed.complete(cause);
+                })
                 .start();
         JetcdClient client = new JetcdClient(Calls.failFast(first.members().getFirst()).build())) {
       started.complete(second);

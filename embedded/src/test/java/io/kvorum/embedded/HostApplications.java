@@ -138,12 +138,11 @@ final class HostApplications {
       String value = "AAAA".repeat(100_000);
       Thread.ofPlatform()
           .daemon()
-          .start(
-              () -> {
-                while (true) {
-                  put(kvorum.endpoints().getFirst(), value);
-                }
-              });
+          .start(() -> {
+            while (true) {
+              put(kvorum.endpoints().getFirst(), value);
+            }
+          });
       for (int i = Integer.parseInt(args[0]); i > 0; i--) {
         put(kvorum.endpoints().getFirst(), value);
       }
@@ -173,9 +172,8 @@ final class HostApplications {
   private static Set<Thread> threadsStartedSince(Set<Thread> before) {
     Set<Thread> threads = liveThreads();
     threads.removeAll(before);
-    threads.removeIf(
-        thread ->
-            thread.getName().matches("(Cleaner-|ForkJoinPool|CompletableFuture|process reaper).*"));
+    threads.removeIf(thread ->
+        thread.getName().matches("(Cleaner-|ForkJoinPool|CompletableFuture|process reaper).*"));
     return threads;
   }
 

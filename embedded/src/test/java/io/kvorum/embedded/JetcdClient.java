@@ -89,13 +89,12 @@ record JetcdClient(Client jetcd) implements AutoCloseable {
   List<String> watch(String key, long revision) {
     List<String> events = new CopyOnWriteArrayList<>();
     Watch.Listener listener =
-        Watch.listener(
-            response -> {
-              for (var event : response.getEvents()) {
-                String value = event.getKeyValue().getValue().toString(UTF_8);
-                events.add((event.getEventType() + " " + value).strip());
-              }
-            });
+        Watch.listener(response -> {
+          for (var event : response.getEvents()) {
+            String value = event.getKeyValue().getValue().toString(UTF_8);
+            events.add((event.getEventType() + " " + value).strip());
+          }
+        });
     var unused =
         jetcd
             .getWatchClient()

@@ -213,25 +213,23 @@ public final class KvorumServer implements AutoCloseable {
 
   /// See [ServerAdmin#crash].
   void crash() {
-    stop(
-        member -> {
-          // This comes first, so that no client sees the errors that the next steps cause.
-          clients.port().abort();
-          peers.stopListening();
-          member.crash();
-        });
+    stop(member -> {
+      // This comes first, so that no client sees the errors that the next steps cause.
+      clients.port().abort();
+      peers.stopListening();
+      member.crash();
+    });
   }
 
   private void stop(Consumer<LocalMember> action) {
     String name = config.identity().name();
-    supervisor.stop(
-        member -> {
-          log.atInfo().addKeyValue("name", name).log("closing etcd server");
-          try (resources) {
-            action.accept(member);
-          }
-          log.atInfo().addKeyValue("name", name).log("closed etcd server");
-        });
+    supervisor.stop(member -> {
+      log.atInfo().addKeyValue("name", name).log("closing etcd server");
+      try (resources) {
+        action.accept(member);
+      }
+      log.atInfo().addKeyValue("name", name).log("closed etcd server");
+    });
   }
 
   /// Configures and starts a server.

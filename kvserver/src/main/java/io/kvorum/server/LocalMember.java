@@ -578,12 +578,11 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
   private Optional<String> unavailability() {
     return features
         .unavailability()
-        .or(
-            () ->
-                replica
-                    .progress(CLOCK.getAsLong())
-                    .lastingOutage()
-                    .map(state -> "the member is " + state.description()));
+        .or(() ->
+            replica
+                .progress(CLOCK.getAsLong())
+                .lastingOutage()
+                .map(state -> "the member is " + state.description()));
   }
 
   /// Publishes this member's attributes and waits until it has applied everything committed before

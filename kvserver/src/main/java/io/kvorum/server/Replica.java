@@ -396,11 +396,10 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
     resources.add(peers.rpc());
     storage
         .store()
-        .addDurableIndexListener(
-            index -> {
-              flushScheduler.onStateDurable(index);
-              snapshots.onStateDurable(index);
-            });
+        .addDurableIndexListener(index -> {
+          flushScheduler.onStateDurable(index);
+          snapshots.onStateDurable(index);
+        });
     saveMemberList(clusterState());
     applier.start();
   }

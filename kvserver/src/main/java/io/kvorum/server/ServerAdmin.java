@@ -65,10 +65,8 @@ public final class ServerAdmin {
     return replica()
         .proposals()
         .propose("execute a request of the embedded server", command)
-        .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(
-                    new UnavailableException(ErrorMessages.of(failure))));
+        .exceptionallyCompose(failure ->
+            CompletableFuture.failedFuture(new UnavailableException(ErrorMessages.of(failure))));
   }
 
   /// Completes once this member has applied everything that was committed before this call, which

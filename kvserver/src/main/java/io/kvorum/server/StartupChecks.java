@@ -108,9 +108,8 @@ final class StartupChecks {
   private boolean allPeersConnected() {
     return replica.clusterState().membership().getMembersList().stream()
         .map(member -> new MemberId(member.getId()))
-        .allMatch(
-            member ->
-                member.equals(replica.self())
-                    || replica.peers().connections().uptime(member).isPresent());
+        .allMatch(member ->
+            member.equals(replica.self())
+                || replica.peers().connections().uptime(member).isPresent());
   }
 }

@@ -39,13 +39,12 @@ class PublicApiTest {
                 .filter(member -> member.getModifiers().contains(PUBLIC))
                 .flatMap(member -> member.getAllInvolvedRawTypes().stream()))
         .isNotEmpty()
-        .allMatch(
-            type ->
-                type.isPrimitive()
-                    || type.getName().startsWith("java.")
-                    || isApi(type)
-                    || belongToAnyOf(SettingValues.class, Feature.class, StartupException.class)
-                        .test(type));
+        .allMatch(type ->
+            type.isPrimitive()
+                || type.getName().startsWith("java.")
+                || isApi(type)
+                || belongToAnyOf(SettingValues.class, Feature.class, StartupException.class)
+                    .test(type));
   }
 
   @Test

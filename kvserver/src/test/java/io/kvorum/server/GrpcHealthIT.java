@@ -99,14 +99,13 @@ class GrpcHealthIT {
   private CompletableFuture<KvorumServer> startAsync(EmbeddedMember member) {
     CompletableFuture<KvorumServer> started = new CompletableFuture<>();
     Thread.ofPlatform()
-        .start(
-            () -> {
-              try {
-                started.complete(member.start(List.of(one, two)));
-              } catch (StartupException e) {
-                started.completeExceptionally(e);
-              }
-            });
+        .start(() -> {
+          try {
+            started.complete(member.start(List.of(one, two)));
+          } catch (StartupException e) {
+            started.completeExceptionally(e);
+          }
+        });
     return started;
   }
 

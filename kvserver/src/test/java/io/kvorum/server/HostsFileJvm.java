@@ -53,11 +53,10 @@ final class HostsFileJvm {
 
   public static void main(String[] arguments) throws Exception {
     Thread.currentThread()
-        .setUncaughtExceptionHandler(
-            (_, failure) -> {
-              failure.printStackTrace(System.err);
-              Runtime.getRuntime().halt(1);
-            });
+        .setUncaughtExceptionHandler((_, failure) -> {
+          failure.printStackTrace(System.err);
+          Runtime.getRuntime().halt(1);
+        });
     Class.forName(arguments[0])
         .asSubclass(Scenario.class)
         .getDeclaredConstructor()

@@ -129,11 +129,10 @@ public final class JsonChannel extends Channel implements AutoCloseable {
             client
                 .sendAsync(post.build(), HttpResponse.BodyHandlers.ofString())
                 .thenAccept(this::onResponse)
-                .exceptionally(
-                    failure -> {
-                      closeCall(Status.UNAVAILABLE.withCause(failure));
-                      return null;
-                    });
+                .exceptionally(failure -> {
+                  closeCall(Status.UNAVAILABLE.withCause(failure));
+                  return null;
+                });
       }
     }
 

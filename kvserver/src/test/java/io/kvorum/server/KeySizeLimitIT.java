@@ -65,12 +65,11 @@ class KeySizeLimitIT {
     TxnRequest.Builder nested =
         TxnRequest.newBuilder().addFailure(RequestOp.newBuilder().setRequestPut(put(TOO_LONG)));
 
-    assertRejected(
-        () ->
-            kv.txn(
-                TxnRequest.newBuilder()
-                    .addSuccess(RequestOp.newBuilder().setRequestTxn(nested))
-                    .build()));
+    assertRejected(() ->
+        kv.txn(
+            TxnRequest.newBuilder()
+                .addSuccess(RequestOp.newBuilder().setRequestTxn(nested))
+                .build()));
   }
 
   @Test
@@ -83,18 +82,16 @@ class KeySizeLimitIT {
 
   @Test
   void nameThatLeavesNoRoomForTheLease_locked_isRejected() {
-    assertRejected(
-        () ->
-            LockGrpc.newBlockingStub(member.channel())
-                .lock(LockRequest.newBuilder().setName(LONGEST).setLease(LEASE).build()));
+    assertRejected(() ->
+        LockGrpc.newBlockingStub(member.channel())
+            .lock(LockRequest.newBuilder().setName(LONGEST).setLease(LEASE).build()));
   }
 
   @Test
   void nameThatLeavesNoRoomForTheLease_campaigned_isRejected() {
-    assertRejected(
-        () ->
-            ElectionGrpc.newBlockingStub(member.channel())
-                .campaign(CampaignRequest.newBuilder().setName(LONGEST).setLease(LEASE).build()));
+    assertRejected(() ->
+        ElectionGrpc.newBlockingStub(member.channel())
+            .campaign(CampaignRequest.newBuilder().setName(LONGEST).setLease(LEASE).build()));
   }
 
   private static PutRequest put(ByteString key) {

@@ -214,10 +214,9 @@ class LockAndElectionIT {
   /// Makes a call that is canceled with the context.
   private Context.CancellableContext startLockCall(LockRequest request) {
     Context.CancellableContext call = Context.current().withCancellation();
-    call.run(
-        () ->
-            LockGrpc.newStub(member.channel())
-                .lock(request, new ResponseCollector<>(new ArrayList<>())));
+    call.run(() ->
+        LockGrpc.newStub(member.channel())
+            .lock(request, new ResponseCollector<>(new ArrayList<>())));
     return call;
   }
 

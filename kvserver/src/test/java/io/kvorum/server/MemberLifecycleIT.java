@@ -132,13 +132,12 @@ class MemberLifecycleIT {
     public <T extends AutoCloseable> T add(T component) {
       components++;
       boolean isFaulty = components == faultyComponent;
-      super.add(
-          () -> {
-            component.close();
-            if (isFaulty && fault == Fault.CLOSE) {
-              throw new IOException("cannot close " + component);
-            }
-          });
+      super.add(() -> {
+        component.close();
+        if (isFaulty && fault == Fault.CLOSE) {
+          throw new IOException("cannot close " + component);
+        }
+      });
       if (isFaulty && fault == Fault.START) {
         throw new IllegalStateException("cannot go on after " + component);
       }
@@ -215,10 +214,8 @@ class MemberLifecycleIT {
     try (ServerSocket listener = new ServerSocket(absent.peerPort())) {
       Thread starter =
           Thread.ofPlatform()
-              .start(
-                  () ->
-                      failure.complete(
-                          catchThrowable(() -> joining.start(List.of(joining, absent)))));
+              .start(() ->
+                  failure.complete(catchThrowable(() -> joining.start(List.of(joining, absent)))));
       while (receivesHttpRequest(listener)) {
         // The member first checks over HTTP whether it is already in the cluster, then sends Raft
         // messages.

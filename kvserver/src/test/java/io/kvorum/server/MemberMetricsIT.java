@@ -172,21 +172,19 @@ class MemberMetricsIT {
 
       await("a scrape while writes are being applied")
           .atMost(Duration.ofMinutes(1))
-          .until(
-              () -> {
-                var burst =
-                    Stream.generate(
-                            () ->
-                                CompletableFuture.supplyAsync(
-                                    () -> kv.put(put), Thread::startVirtualThread))
-                        .limit(500)
-                        .toList();
-                boolean isDelayed = false;
-                while (!isDelayed && !burst.getLast().isDone()) {
-                  isDelayed = member.metric("kvorum_server_delay_seconds") > 0;
-                }
-                return isDelayed;
-              });
+          .until(() -> {
+            var burst =
+                Stream.generate(() ->
+                        CompletableFuture.supplyAsync(
+                            () -> kv.put(put), Thread::startVirtualThread))
+                    .limit(500)
+                    .toList();
+            boolean isDelayed = false;
+            while (!isDelayed && !burst.getLast().isDone()) {
+              isDelayed = member.metric("kvorum_server_delay_seconds") > 0;
+            }
+            return isDelayed;
+          });
     }
   }
 

@@ -134,12 +134,11 @@ public final class RunningMember implements AutoCloseable {
     if (start.state() == FutureTask.State.SUCCESS) {
       start.resultNow().close();
     }
-    eventually(
-        () ->
-            assertThat(Thread.getAllStackTraces().keySet())
-                .filteredOn(thread -> group.equals(thread.getThreadGroup()))
-                .map(Thread::getName)
-                .noneMatch(name -> name.startsWith(embedded.name() + "-")));
+    eventually(() ->
+        assertThat(Thread.getAllStackTraces().keySet())
+            .filteredOn(thread -> group.equals(thread.getThreadGroup()))
+            .map(Thread::getName)
+            .noneMatch(name -> name.startsWith(embedded.name() + "-")));
   }
 
   public long id() throws Exception {
@@ -147,11 +146,10 @@ public final class RunningMember implements AutoCloseable {
   }
 
   public void becomeLeader() {
-    eventually(
-        () -> {
-          server().admin().requestLeadership();
-          assertThat(server().admin().status().role()).isEqualTo(RoleKind.LEADER);
-        });
+    eventually(() -> {
+      server().admin().requestLeadership();
+      assertThat(server().admin().status().role()).isEqualTo(RoleKind.LEADER);
+    });
   }
 
   public KVGrpc.KVBlockingStub kv() {

@@ -137,12 +137,11 @@ class TracingInterceptorIT {
                   ServerServiceDefinition.builder(SERVICE)
                       .addMethod(
                           EXPORT,
-                          ServerCalls.asyncUnaryCall(
-                              (request, response) -> {
-                                requests.add(request.toByteString());
-                                response.onNext(StatusRequest.getDefaultInstance());
-                                response.onCompleted();
-                              }))
+                          ServerCalls.asyncUnaryCall((request, response) -> {
+                            requests.add(request.toByteString());
+                            response.onNext(StatusRequest.getDefaultInstance());
+                            response.onCompleted();
+                          }))
                       .build())
               .build()
               .start();
@@ -163,13 +162,12 @@ class TracingInterceptorIT {
     /// Returns the names, attributes and events of all spans.
     List<String> spans() {
       return sent()
-          .map(
-              span ->
-                  stringField(span, 5)
-                      + " "
-                      + attributes(repeatedField(span, 9))
-                      + " "
-                      + repeatedField(span, 11).map(event -> stringField(event, 2)).toList())
+          .map(span ->
+              stringField(span, 5)
+                  + " "
+                  + attributes(repeatedField(span, 9))
+                  + " "
+                  + repeatedField(span, 11).map(event -> stringField(event, 2)).toList())
           .toList();
     }
 

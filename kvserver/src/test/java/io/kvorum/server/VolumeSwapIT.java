@@ -46,11 +46,8 @@ class VolumeSwapIT {
         eventually(() -> assertThat(a.get("/readyz")).contains(state));
         c.stop();
       }
-      eventually(
-          () ->
-              assertThat(a.get("/readyz"))
-                  .contains(state)
-                  .containsAnyOf("waiting for", "it is down"));
+      eventually(() ->
+          assertThat(a.get("/readyz")).contains(state).containsAnyOf("waiting for", "it is down"));
 
       Files.move(data, directory.resolve("wrong"));
       eventually(() -> assertThat(a.get("/readyz")).contains("to be put back"));

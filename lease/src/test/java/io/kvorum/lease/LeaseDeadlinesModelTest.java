@@ -89,12 +89,11 @@ class LeaseDeadlinesModelTest {
 
     private void expire() {
       List<LeaseId> expected = new ArrayList<>();
-      model.forEach(
-          (id, deadline) -> {
-            if (deadline <= nowNanos) {
-              expected.add(id);
-            }
-          });
+      model.forEach((id, deadline) -> {
+        if (deadline <= nowNanos) {
+          expected.add(id);
+        }
+      });
       List<LeaseId> expired =
           deadlines.pollExpired(nowNanos, IDS).stream().map(GrantedLease::id).toList();
       assertThat(expired).as("seed %d", seed).containsExactlyInAnyOrderElementsOf(expected);

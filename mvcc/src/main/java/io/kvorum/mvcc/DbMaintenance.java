@@ -62,20 +62,18 @@ final class DbMaintenance implements AutoCloseable {
   /// Schedules a flush. Pending requests are coalesced.
   void requestFlush() {
     if (flushRequested.compareAndSet(false, true)) {
-      thread.execute(
-          () -> {
-            flushRequested.set(false);
-            flushNow();
-          });
+      thread.execute(() -> {
+        flushRequested.set(false);
+        flushNow();
+      });
     }
   }
 
   CompletableFuture<Void> flush() {
-    return thread.start(
-        future -> {
-          flushNow();
-          future.complete(null);
-        });
+    return thread.start(future -> {
+      flushNow();
+      future.complete(null);
+    });
   }
 
   /// Like [#compact], once the applier has moved the start of the undo window. Pending requests are
@@ -148,30 +146,28 @@ final class DbMaintenance implements AutoCloseable {
         compact(),
         future,
         () ->
-            thread.withCurrentDb(
-                (db, state) -> {
-                  StateRecord durableState = flush(db, state);
-                  long start = durableState.retention().revision();
-                  db.removeHistoryBelow(start);
-                  // The window may have moved since the compaction purged the large values.
-                  var unused = ValueTable.purge(db, start);
-                  if (durableState.retention().isPurged()
-                      || stripper.hasLargePrevValues(durableState)) {
-                    stripper.strip(start, 0, replaced -> true, future, () -> next.accept(start));
-                  } else {
-                    next.accept(start);
-                  }
-                }));
+            thread.withCurrentDb((db, state) -> {
+              StateRecord durableState = flush(db, state);
+              long start = durableState.retention().revision();
+              db.removeHistoryBelow(start);
+              // The window may have moved since the compaction purged the large values.
+              var unused = ValueTable.purge(db, start);
+              if (durableState.retention().isPurged()
+                  || stripper.hasLargePrevValues(durableState)) {
+                stripper.strip(start, 0, replaced -> true, future, () -> next.accept(start));
+              } else {
+                next.accept(start);
+              }
+            }));
   }
 
   private void rewriteNow(
       Scope required, Consumer<StorageEngine> rewrite, CompletableFuture<Void> future) {
     try {
-      thread.withCurrentDb(
-          (db, ignored) -> {
-            db.engine().checkSpaceForRewrite(required); // the preceding steps can take a long time
-            rewrite.accept(db.engine());
-          });
+      thread.withCurrentDb((db, ignored) -> {
+        db.engine().checkSpaceForRewrite(required); // the preceding steps can take a long time
+        rewrite.accept(db.engine());
+      });
       future.complete(null);
     } catch (InsufficientSpaceException e) {
       future.completeExceptionally(e);
@@ -181,11 +177,10 @@ final class DbMaintenance implements AutoCloseable {
   /// Called after another member's checkpoint has been installed. Starts a compaction, since the
   /// checkpoint may contain obsolete rows.
   void onInstalled() {
-    thread.execute(
-        () -> {
-          tombstones.reset();
-          compactNow(new CompletableFuture<>());
-        });
+    thread.execute(() -> {
+      tombstones.reset();
+      compactNow(new CompletableFuture<>());
+    });
   }
 
   /// Closes a replaced database once its last reference is released.
@@ -224,12 +219,11 @@ final class DbMaintenance implements AutoCloseable {
 
   private void collectBlobs() {
     blobCollectionScheduled = false;
-    thread.withCurrentDb(
-        (db, ignored) -> {
-          if (!closing && db.engine().collectGarbage()) {
-            scheduleBlobCollection();
-          }
-        });
+    thread.withCurrentDb((db, ignored) -> {
+      if (!closing && db.engine().collectGarbage()) {
+        scheduleBlobCollection();
+      }
+    });
   }
 
   private void compactNow(CompletableFuture<Void> future) {
@@ -248,25 +242,24 @@ final class DbMaintenance implements AutoCloseable {
   }
 
   private void purgeValues(StateRecord durableState, CompletableFuture<Void> future) {
-    thread.withCurrentDb(
-        (db, latest) -> {
-          // Using the latest revision leaves nothing to do for compactions queued behind this one.
-          boolean hasPurged = ValueTable.purge(db, latest.retention().revision());
-          if (stripper.hasLargePrevValues(latest)) {
-            // A delete followed by a compaction is the remedy for a full disk. Small values stay,
-            // because rewriting their rows would take space instead of freeing it.
-            stripper.strip(
-                latest.retention().revision(),
-                0,
-                replaced -> replaced.valueRef() != null,
-                future,
-                () -> dropBlobFiles(durableState, future));
-          } else if (hasPurged) {
-            dropBlobFiles(durableState, future);
-          } else {
-            tombstones.purge(durableState, future);
-          }
-        });
+    thread.withCurrentDb((db, latest) -> {
+      // Using the latest revision leaves nothing to do for compactions queued behind this one.
+      boolean hasPurged = ValueTable.purge(db, latest.retention().revision());
+      if (stripper.hasLargePrevValues(latest)) {
+        // A delete followed by a compaction is the remedy for a full disk. Small values stay,
+        // because rewriting their rows would take space instead of freeing it.
+        stripper.strip(
+            latest.retention().revision(),
+            0,
+            replaced -> replaced.valueRef() != null,
+            future,
+            () -> dropBlobFiles(durableState, future));
+      } else if (hasPurged) {
+        dropBlobFiles(durableState, future);
+      } else {
+        tombstones.purge(durableState, future);
+      }
+    });
   }
 
   private void dropBlobFiles(StateRecord durableState, CompletableFuture<Void> future) {

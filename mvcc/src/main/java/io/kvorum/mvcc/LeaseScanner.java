@@ -36,18 +36,17 @@ public final class LeaseScanner {
     StateView view = txn.pinnedState().view().withoutCacheFill();
     rowsRead = 0;
     bytesRead = 0;
-    return txn.runReportingFailures(
-        () -> {
-          try (RowCursor leases = LeaseTable.rowsFrom(view, nextLease);
-              RowCursor keys = LeaseTable.attachmentsFrom(view, nextLease, nextKey.toByteArray())) {
-            for (; leases.isValid(); leases.next()) {
-              if (!visitLease(LeaseTable.decodeRow(leases), keys, visitor)) {
-                return false;
-              }
-            }
-            return true;
+    return txn.runReportingFailures(() -> {
+      try (RowCursor leases = LeaseTable.rowsFrom(view, nextLease);
+          RowCursor keys = LeaseTable.attachmentsFrom(view, nextLease, nextKey.toByteArray())) {
+        for (; leases.isValid(); leases.next()) {
+          if (!visitLease(LeaseTable.decodeRow(leases), keys, visitor)) {
+            return false;
           }
-        });
+        }
+        return true;
+      }
+    });
   }
 
   private boolean visitLease(

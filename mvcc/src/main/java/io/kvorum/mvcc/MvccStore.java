@@ -276,11 +276,10 @@ public final class MvccStore implements AutoCloseable {
 
   /// Returns the keys attached to a lease in the published state, in ascending order.
   public List<ByteString> attachedKeys(long leaseId) {
-    return withPinnedState(
-        pinnedState ->
-            LeaseTable.attachedKeys(pinnedState.view(), leaseId, null, Integer.MAX_VALUE).stream()
-                .map(UnsafeByteOperations::unsafeWrap)
-                .toList());
+    return withPinnedState(pinnedState ->
+        LeaseTable.attachedKeys(pinnedState.view(), leaseId, null, Integer.MAX_VALUE).stream()
+            .map(UnsafeByteOperations::unsafeWrap)
+            .toList());
   }
 
   /// Returns the number of keys attached to a lease in the published state, up to `limit`.
@@ -573,17 +572,16 @@ public final class MvccStore implements AutoCloseable {
 
   /// Checks that `revision` is readable and computes a hash at it.
   HashResult hash(long revision, Function<StoreHasher, HashResult> scan) {
-    return hashWithRetry(
-        txn -> {
-          StateRecord state = txn.pinnedState().state();
-          if (revision > state.currentRevision()) {
-            throw RevisionOutOfRangeException.future(revision, state.compactedRevision());
-          }
-          if (revision < state.compactedRevision()) {
-            throw RevisionOutOfRangeException.compacted(revision, state.compactedRevision());
-          }
-          return scan.apply(new StoreHasher(txn.pinnedState().view(), state));
-        });
+    return hashWithRetry(txn -> {
+      StateRecord state = txn.pinnedState().state();
+      if (revision > state.currentRevision()) {
+        throw RevisionOutOfRangeException.future(revision, state.compactedRevision());
+      }
+      if (revision < state.compactedRevision()) {
+        throw RevisionOutOfRangeException.compacted(revision, state.compactedRevision());
+      }
+      return scan.apply(new StoreHasher(txn.pinnedState().view(), state));
+    });
   }
 
   int hash() {

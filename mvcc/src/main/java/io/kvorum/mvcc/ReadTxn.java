@@ -120,12 +120,11 @@ public final class ReadTxn implements AutoCloseable {
   /// Returns the size of a key's current value without loading it, or 0 if the key does not exist.
   public int valueSize(ByteString key) {
     checkOpen();
-    return runReportingFailures(
-        () ->
-            currentKeys(CachePolicy.FILL)
-                .get(key.toByteArray())
-                .map(StoredRecord::valueSize)
-                .orElse(0));
+    return runReportingFailures(() ->
+        currentKeys(CachePolicy.FILL)
+            .get(key.toByteArray())
+            .map(StoredRecord::valueSize)
+            .orElse(0));
   }
 
   /// Returns the number and size of the live keys in `range`, at the current revision. Scans at
@@ -303,16 +302,15 @@ public final class ReadTxn implements AutoCloseable {
 
   /// Visits all leases without holding them in memory, and returns their number.
   public long forEachLease(Consumer<LeaseRecord> visitor) {
-    return runReportingFailures(
-        () -> {
-          long count = 0;
-          try (RowCursor rows = LeaseTable.rows(view())) {
-            for (; rows.isValid(); rows.next(), count++) {
-              visitor.accept(MvccStore.toLeaseRecord(LeaseTable.decodeRow(rows)));
-            }
-          }
-          return count;
-        });
+    return runReportingFailures(() -> {
+      long count = 0;
+      try (RowCursor rows = LeaseTable.rows(view())) {
+        for (; rows.isValid(); rows.next(), count++) {
+          visitor.accept(MvccStore.toLeaseRecord(LeaseTable.decodeRow(rows)));
+        }
+      }
+      return count;
+    });
   }
 
   /// Returns all auth records, without decoding them.

@@ -133,22 +133,21 @@ public final class VersionReader {
   /// @return the `end` at which to resume, or empty if there are no older changes
   public Optional<Revision> scanChanges(
       long firstRevision, Revision end, Predicate<StoredVersion> visitor) {
-    return readBackward(
-        () -> {
-          try (ReverseHistoryIterator entries =
-              view.scanHistoryBackward(oldest(firstRevision), end.main(), end.sub())) {
-            int count = 0;
-            for (HistoryEntry entry = entries.next(); entry != null; entry = entries.next()) {
-              bytesRead += entry.key().length;
-              StoredVersion change = new StoredVersion(this, entry.key(), entry.newRecord());
-              boolean isPlaceholder = entry.key().length == 0; // spec/mvcc.md §11.6
-              if ((!isPlaceholder && !visitor.test(change)) || isExhausted(++count)) {
-                return Optional.of(change.position());
-              }
-            }
-            return Optional.empty();
+    return readBackward(() -> {
+      try (ReverseHistoryIterator entries =
+          view.scanHistoryBackward(oldest(firstRevision), end.main(), end.sub())) {
+        int count = 0;
+        for (HistoryEntry entry = entries.next(); entry != null; entry = entries.next()) {
+          bytesRead += entry.key().length;
+          StoredVersion change = new StoredVersion(this, entry.key(), entry.newRecord());
+          boolean isPlaceholder = entry.key().length == 0; // spec/mvcc.md §11.6
+          if ((!isPlaceholder && !visitor.test(change)) || isExhausted(++count)) {
+            return Optional.of(change.position());
           }
-        });
+        }
+        return Optional.empty();
+      }
+    });
   }
 
   /// Like [#scanChanges(long, Revision, Predicate)], for one key. Follows the key's chain, so the
@@ -160,20 +159,19 @@ public final class VersionReader {
     if (end.isAtOrBefore(oldest, 0)) {
       return Optional.empty();
     }
-    return readBackward(
-        () -> {
-          StoredRecord latest = latestRecord(bytes);
-          StoredRecord record = latest == null ? null : resolver.lastBefore(bytes, latest, end);
-          for (int count = 1; record != null && record.modRevision() >= oldest; count++) {
-            bytesRead += bytes.length;
-            StoredVersion change = new StoredVersion(this, bytes, record);
-            if (!visitor.test(change) || isExhausted(count)) {
-              return Optional.of(change.position());
-            }
-            record = replaced(record);
-          }
-          return Optional.empty();
-        });
+    return readBackward(() -> {
+      StoredRecord latest = latestRecord(bytes);
+      StoredRecord record = latest == null ? null : resolver.lastBefore(bytes, latest, end);
+      for (int count = 1; record != null && record.modRevision() >= oldest; count++) {
+        bytesRead += bytes.length;
+        StoredVersion change = new StoredVersion(this, bytes, record);
+        if (!visitor.test(change) || isExhausted(count)) {
+          return Optional.of(change.position());
+        }
+        record = replaced(record);
+      }
+      return Optional.empty();
+    });
   }
 
   private long oldest(long firstRevision) {

@@ -62,11 +62,10 @@ class AuthRecordsTest {
   void records_changed_earlierReadersSeeOldRecords() {
     store.apply(batch -> batch.putAuth(ALICE, ByteString.EMPTY));
     try (ReadTxn earlier = store.store().read()) {
-      store.apply(
-          batch -> {
-            batch.putAuth(BOB, ByteString.EMPTY);
-            batch.removeAuth(ALICE);
-          });
+      store.apply(batch -> {
+        batch.putAuth(BOB, ByteString.EMPTY);
+        batch.removeAuth(ALICE);
+      });
 
       assertThat(names()).containsExactly(BOB);
       assertThat(names(earlier)).containsExactly(ALICE);
@@ -75,11 +74,10 @@ class AuthRecordsTest {
 
   @Test
   void decodedRecords_suppliedByWriter_areNotDecodedAgain() {
-    store.apply(
-        batch -> {
-          batch.putAuth(ALICE, ByteString.EMPTY);
-          batch.cacheDecodedAuth(List.of(ALICE));
-        });
+    store.apply(batch -> {
+      batch.putAuth(ALICE, ByteString.EMPTY);
+      batch.cacheDecodedAuth(List.of(ALICE));
+    });
 
     assertThat(names()).containsExactly(ALICE);
     assertThat(decodeCount).isZero();
@@ -100,18 +98,17 @@ class AuthRecordsTest {
 
   @Test
   void leaseKeys_checked_stopAtFirstFailure() {
-    store.apply(
-        batch -> {
-          TestStore.write(
-              batch,
-              txn -> {
-                txn.put(ALICE, ByteString.EMPTY, 7);
-                txn.put(BOB, ByteString.EMPTY, 7);
-              });
+    store.apply(batch -> {
+      TestStore.write(
+          batch,
+          txn -> {
+            txn.put(ALICE, ByteString.EMPTY, 7);
+            txn.put(BOB, ByteString.EMPTY, 7);
+          });
 
-          assertThat(batch.allAttachedKeysMatch(7, key -> key.size() < 9)).isTrue();
-          assertThat(batch.allAttachedKeysMatch(7, BOB::equals)).isFalse();
-        });
+      assertThat(batch.allAttachedKeysMatch(7, key -> key.size() < 9)).isTrue();
+      assertThat(batch.allAttachedKeysMatch(7, BOB::equals)).isFalse();
+    });
 
     try (ReadTxn txn = store.store().read()) {
       assertThat(txn.allAttachedKeysMatch(7, key -> key.equals(ALICE) || key.equals(BOB))).isTrue();

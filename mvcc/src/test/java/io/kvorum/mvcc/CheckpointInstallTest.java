@@ -241,11 +241,10 @@ class CheckpointInstallTest {
   }
 
   private static void changeBoth(TestStore store, String value) {
-    store.write(
-        txn -> {
-          txn.put(bytes("a"), bytes(value), 0);
-          txn.put(bytes("b"), bytes(value), 0);
-        });
+    store.write(txn -> {
+      txn.put(bytes("a"), bytes(value), 0);
+      txn.put(bytes("b"), bytes(value), 0);
+    });
   }
 
   private long readUntil(AtomicBoolean done) {

@@ -99,13 +99,12 @@ class CheckpointReaderTest {
     try (TestStore store = TestStore.in(directory.resolve("db"))) {
       store.put("a", "old");
       store.put("b", "kept");
-      store.write(
-          txn -> {
-            txn.deleteRange(TestStore.single("a"));
-            txn.put(TestStore.bytes("a"), TestStore.bytes("new"), 0);
-            txn.put(TestStore.bytes("c"), TestStore.bytes("short-lived"), 0);
-            txn.deleteRange(TestStore.single("c"));
-          });
+      store.write(txn -> {
+        txn.deleteRange(TestStore.single("a"));
+        txn.put(TestStore.bytes("a"), TestStore.bytes("new"), 0);
+        txn.put(TestStore.bytes("c"), TestStore.bytes("short-lived"), 0);
+        txn.deleteRange(TestStore.single("c"));
+      });
       store.compact(4);
       store.put("b", "after");
       store.store().checkpoint(directory.resolve("checkpoint"));

@@ -37,12 +37,11 @@ class CheckpointVerifierTest {
   @BeforeEach
   void fill() {
     store = TestStore.in(directory.resolve("db"));
-    store.apply(
-        batch -> {
-          batch.putLease(new LeaseRecord(LEASE, 60, 0, 1));
-          batch.putAuth(bytes("user"), bytes("alice"));
-          batch.putMeta("alarms", bytes("quiet"));
-        });
+    store.apply(batch -> {
+      batch.putLease(new LeaseRecord(LEASE, 60, 0, 1));
+      batch.putAuth(bytes("user"), bytes("alice"));
+      batch.putMeta("alarms", bytes("quiet"));
+    });
     store.put("key", "older");
     store.put("key", "right", LEASE);
     store.put("large", "bulky" + "x".repeat(5000));

@@ -423,9 +423,8 @@ class CompactionTest {
   private static void assertCompacted(ThrowingCallable read) {
     assertThatThrownBy(read)
         .isInstanceOf(RevisionOutOfRangeException.class)
-        .satisfies(
-            e ->
-                assertThat(((RevisionOutOfRangeException) e).kind())
-                    .isEqualTo(RevisionOutOfRangeException.Kind.COMPACTED));
+        .satisfies(e ->
+            assertThat(((RevisionOutOfRangeException) e).kind())
+                .isEqualTo(RevisionOutOfRangeException.Kind.COMPACTED));
   }
 }

@@ -52,13 +52,12 @@ class EdgeCaseTest {
   @Test
   void case7_keyCreatedAndDeletedTenThousandTimes_readInTheMiddle_staysWithinTheHopBound() {
     for (int round = 0; round < 100; round++) {
-      store.apply(
-          batch -> {
-            for (int i = 0; i < 100; i++) {
-              TestStore.write(batch, txn -> txn.put(bytes("lock"), bytes("x"), 0));
-              TestStore.write(batch, txn -> txn.deleteRange(single("lock")));
-            }
-          });
+      store.apply(batch -> {
+        for (int i = 0; i < 100; i++) {
+          TestStore.write(batch, txn -> txn.put(bytes("lock"), bytes("x"), 0));
+          TestStore.write(batch, txn -> txn.deleteRange(single("lock")));
+        }
+      });
     }
     store.put("lock", "last");
 
@@ -71,11 +70,10 @@ class EdgeCaseTest {
   @Test
   void case10_keyTwiceInABatch_secondChange_seesTheFirst() {
     List<ChangeSet> changes =
-        store.apply(
-            batch -> {
-              TestStore.write(batch, txn -> txn.put(bytes("a"), bytes("1"), 0));
-              TestStore.write(batch, txn -> txn.put(bytes("a"), bytes("2"), 0));
-            });
+        store.apply(batch -> {
+          TestStore.write(batch, txn -> txn.put(bytes("a"), bytes("1"), 0));
+          TestStore.write(batch, txn -> txn.put(bytes("a"), bytes("2"), 0));
+        });
 
     Change second = changes.get(1).changes().getFirst();
     assertThat(second.keyValue()).isEqualTo(kv("a", "2", 2, 3, 2));
@@ -86,13 +84,12 @@ class EdgeCaseTest {
   void case11_keyPutAndDeletedInOneRevision_events_showTheStateBeforeIt() {
     store.put("a", "old");
     List<ChangeSet> live =
-        store.write(
-            txn -> {
-              txn.put(bytes("a"), bytes("new"), 0);
-              txn.put(bytes("b"), bytes("short"), 0);
-              txn.deleteRange(single("a"));
-              txn.deleteRange(single("b"));
-            });
+        store.write(txn -> {
+          txn.put(bytes("a"), bytes("new"), 0);
+          txn.put(bytes("b"), bytes("short"), 0);
+          txn.deleteRange(single("a"));
+          txn.deleteRange(single("b"));
+        });
 
     List<Change> changes = live.getFirst().changes();
     assertThat(changes).extracting(Change::kind).containsExactly(PUT, PUT, DELETE, DELETE);
@@ -108,12 +105,11 @@ class EdgeCaseTest {
     store.put("a", "1");
     store.put("a", "2");
     List<ChangeSet> live =
-        store.write(
-            txn -> {
-              txn.deleteRange(KeyRange.of(bytes("a"), ByteString.copyFrom(new byte[] {0})));
-              txn.put(bytes("a"), bytes("3"), 0);
-              txn.put(bytes("a"), bytes("4"), 0);
-            });
+        store.write(txn -> {
+          txn.deleteRange(KeyRange.of(bytes("a"), ByteString.copyFrom(new byte[] {0})));
+          txn.put(bytes("a"), bytes("3"), 0);
+          txn.put(bytes("a"), bytes("4"), 0);
+        });
 
     List<Change> changes = live.getFirst().changes();
     assertThat(changes.get(1).keyValue()).isEqualTo(kv("a", "3", 4, 4, 1));
@@ -127,41 +123,37 @@ class EdgeCaseTest {
   @Test
   void case13_putThenRangeInATransaction_seesThePutOnlyAtRevision0() {
     store.put("a", "1");
-    store.write(
-        txn -> {
-          txn.put(bytes("a"), bytes("2"), 0);
+    store.write(txn -> {
+      txn.put(bytes("a"), bytes("2"), 0);
 
-          assertThat(txn.range(ALL_KEYS, 0).kvs()).containsExactly(kv("a", "2", 2, 3, 2));
-          assertThat(txn.range(ALL_KEYS, 2).kvs()).containsExactly(kv("a", "1", 2, 2, 1));
-          assertRejected(() -> txn.range(ALL_KEYS, 3), RevisionOutOfRangeException.Kind.FUTURE);
-        });
+      assertThat(txn.range(ALL_KEYS, 0).kvs()).containsExactly(kv("a", "2", 2, 3, 2));
+      assertThat(txn.range(ALL_KEYS, 2).kvs()).containsExactly(kv("a", "1", 2, 2, 1));
+      assertRejected(() -> txn.range(ALL_KEYS, 3), RevisionOutOfRangeException.Kind.FUTURE);
+    });
   }
 
   @Test
   void case14_transactionReadsARevisionOfItsOwnBatch_isServed() {
-    store.apply(
-        batch -> {
-          TestStore.write(batch, txn -> txn.put(bytes("a"), bytes("1"), 0));
-          TestStore.write(batch, txn -> txn.put(bytes("a"), bytes("2"), 0));
-          TestStore.write(
-              batch,
-              txn ->
-                  assertThat(txn.range(ALL_KEYS, 2).kvs()).containsExactly(kv("a", "1", 2, 2, 1)));
-        });
+    store.apply(batch -> {
+      TestStore.write(batch, txn -> txn.put(bytes("a"), bytes("1"), 0));
+      TestStore.write(batch, txn -> txn.put(bytes("a"), bytes("2"), 0));
+      TestStore.write(
+          batch,
+          txn -> assertThat(txn.range(ALL_KEYS, 2).kvs()).containsExactly(kv("a", "1", 2, 2, 1)));
+    });
   }
 
   @Test
   void case15_transactionReadsBelowACompactionOfItsOwnBatch_isRejected() {
     store.put("a", "1");
     store.put("a", "2");
-    store.apply(
-        batch -> {
-          assertThat(batch.compact(3)).isEqualTo(new CompactResult.Success());
-          WriteTxn txn = batch.beginWrite();
-          assertRejected(() -> txn.range(ALL_KEYS, 2), RevisionOutOfRangeException.Kind.COMPACTED);
-          assertRejected(() -> txn.range(ALL_KEYS, -1), RevisionOutOfRangeException.Kind.COMPACTED);
-          txn.end();
-        });
+    store.apply(batch -> {
+      assertThat(batch.compact(3)).isEqualTo(new CompactResult.Success());
+      WriteTxn txn = batch.beginWrite();
+      assertRejected(() -> txn.range(ALL_KEYS, 2), RevisionOutOfRangeException.Kind.COMPACTED);
+      assertRejected(() -> txn.range(ALL_KEYS, -1), RevisionOutOfRangeException.Kind.COMPACTED);
+      txn.end();
+    });
   }
 
   @Test
@@ -182,11 +174,10 @@ class EdgeCaseTest {
     store.put("c", "3", 8);
 
     List<ChangeSet> changes =
-        store.apply(
-            batch -> {
-              revoke(batch, 7);
-              revoke(batch, 8);
-            });
+        store.apply(batch -> {
+          revoke(batch, 7);
+          revoke(batch, 8);
+        });
 
     assertThat(changes).extracting(ChangeSet::revision).containsExactly(5L, 6L);
     assertThat(changes.getFirst().changes())
@@ -201,19 +192,18 @@ class EdgeCaseTest {
     store.put("recreated", "3", 7);
     store.put("attached", "4", 7);
 
-    store.apply(
-        batch -> {
-          TestStore.write(
-              batch,
-              txn -> {
-                txn.put(bytes("moved"), bytes("1"), 8);
-                txn.put(bytes("detached"), bytes("2"), 0);
-                txn.deleteRange(single("recreated"));
-                txn.put(bytes("other"), bytes("5"), 7);
-              });
-          TestStore.write(batch, txn -> txn.put(bytes("recreated"), bytes("6"), 0));
-          revoke(batch, 7);
-        });
+    store.apply(batch -> {
+      TestStore.write(
+          batch,
+          txn -> {
+            txn.put(bytes("moved"), bytes("1"), 8);
+            txn.put(bytes("detached"), bytes("2"), 0);
+            txn.deleteRange(single("recreated"));
+            txn.put(bytes("other"), bytes("5"), 7);
+          });
+      TestStore.write(batch, txn -> txn.put(bytes("recreated"), bytes("6"), 0));
+      revoke(batch, 7);
+    });
 
     assertThat(store.keyValues(0)).containsExactly("detached=2", "moved=1", "recreated=6");
     assertThat(store.store().attachedKeys(8)).containsExactly(bytes("moved"));

@@ -127,13 +127,12 @@ class GoldenBytesTest {
 
   @Test
   void revisionWithMetadata_isInTheFirstEntryAndInEachRecord() {
-    store.apply(
-        batch -> {
-          WriteTxn txn = batch.beginWrite(new RevisionMetadata(TIME, "bob", Cause.REQUEST));
-          txn.put(TestStore.bytes("b"), ByteString.EMPTY, 0);
-          txn.put(TestStore.bytes("c"), ByteString.EMPTY, 0);
-          txn.end();
-        });
+    store.apply(batch -> {
+      WriteTxn txn = batch.beginWrite(new RevisionMetadata(TIME, "bob", Cause.REQUEST));
+      txn.put(TestStore.bytes("b"), ByteString.EMPTY, 0);
+      txn.put(TestStore.bytes("c"), ByteString.EMPTY, 0);
+      txn.end();
+    });
 
     try (SnapshotView view = closeAndView()) {
       assertThat(entry(view, 3))
@@ -147,12 +146,11 @@ class GoldenBytesTest {
 
   @Test
   void leaseExpiry_hasItsOwnCause() {
-    store.apply(
-        batch -> {
-          WriteTxn txn = batch.beginWrite(new RevisionMetadata(TIME, "", Cause.LEASE_EXPIRY));
-          txn.deleteRange(TestStore.single("a"));
-          txn.end();
-        });
+    store.apply(batch -> {
+      WriteTxn txn = batch.beginWrite(new RevisionMetadata(TIME, "", Cause.LEASE_EXPIRY));
+      txn.deleteRange(TestStore.single("a"));
+      txn.end();
+    });
 
     try (SnapshotView view = closeAndView()) {
       assertThat(entry(view, 3))

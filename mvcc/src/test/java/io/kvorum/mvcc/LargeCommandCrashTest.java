@@ -38,15 +38,14 @@ class LargeCommandCrashTest {
   /// has no stored row.
   @Test
   void keysDeletedPutAndDeletedAgain_crashMidCommand_replayYieldsSameState() {
-    assertReplayYieldsSameState(
-        txn -> {
-          txn.put(bytes("k01500"), bytes("changed"), 0);
-          txn.put(bytes("gone"), bytes("again"), 0);
-          txn.deleteRange(KeyRange.all());
-          txn.put(bytes("k00700"), bytes("kept"), LEASE_7);
-          txn.put(bytes("k00900"), bytes("not kept"), 0);
-          txn.deleteRange(TestStore.range("k008", "l"));
-        });
+    assertReplayYieldsSameState(txn -> {
+      txn.put(bytes("k01500"), bytes("changed"), 0);
+      txn.put(bytes("gone"), bytes("again"), 0);
+      txn.deleteRange(KeyRange.all());
+      txn.put(bytes("k00700"), bytes("kept"), LEASE_7);
+      txn.put(bytes("k00900"), bytes("not kept"), 0);
+      txn.deleteRange(TestStore.range("k008", "l"));
+    });
   }
 
   @Test
@@ -156,12 +155,11 @@ class LargeCommandCrashTest {
     TestStore store = TestStore.in(directory.resolve(name), options);
     store.apply(batch -> batch.putLease(new LeaseRecord(LEASE_7, 60, 0, 1)));
     store.put("gone", "once");
-    store.write(
-        txn -> {
-          for (int key = 0; key < KEYS; key++) {
-            txn.put(bytes("k%05d".formatted(key)), bytes("value " + key), LEASE_7);
-          }
-        });
+    store.write(txn -> {
+      for (int key = 0; key < KEYS; key++) {
+        txn.put(bytes("k%05d".formatted(key)), bytes("value " + key), LEASE_7);
+      }
+    });
     store.delete("gone");
     store.put("other", "1");
     return store;
@@ -171,12 +169,11 @@ class LargeCommandCrashTest {
   private static void applyPartially(MvccStore store, Consumer<WriteTxn> command, int yields) {
     int[] remaining = {yields};
     ApplyBatch batch =
-        store.newBatch(
-            () -> {
-              if (--remaining[0] == 0) {
-                throw new SimulatedCrashException();
-              }
-            });
+        store.newBatch(() -> {
+          if (--remaining[0] == 0) {
+            throw new SimulatedCrashException();
+          }
+        });
     assertThatThrownBy(() -> command.accept(batch.beginWrite()))
         .isInstanceOf(SimulatedCrashException.class);
     store.flush();

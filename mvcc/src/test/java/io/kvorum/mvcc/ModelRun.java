@@ -175,10 +175,9 @@ final class ModelRun implements AutoCloseable {
                   key -> {
                     key.at(revision).ifPresent(version -> state.put(key.key(), version.load()));
                     key.current()
-                        .ifPresent(
-                            live ->
-                                assertThat(live.origin())
-                                    .isEqualTo(model.metadata(live.modRevision())));
+                        .ifPresent(live ->
+                            assertThat(live.origin())
+                                .isEqualTo(model.metadata(live.modRevision())));
                     return true;
                   });
     }

@@ -127,9 +127,8 @@ class MvccStoreTest {
   void openStore_openedAgain_isLocked() {
     assertThatThrownBy(() -> MvccStore.open(directory, TestStore.SMALL))
         .isInstanceOf(StoreOpenException.class)
-        .satisfies(
-            e ->
-                assertThat(((StoreOpenException) e).reason())
-                    .isEqualTo(StoreOpenException.Reason.LOCKED));
+        .satisfies(e ->
+            assertThat(((StoreOpenException) e).reason())
+                .isEqualTo(StoreOpenException.Reason.LOCKED));
   }
 }

@@ -327,38 +327,36 @@ final class NaiveStore {
   }
 
   private static long hash(StoredKeyValue kv) {
-    return h64(
-        out -> {
-          out.writeByte(1);
-          out.writeByte(kv.key().size());
-          kv.key().writeTo(out);
-          out.writeLong(kv.createRevision());
-          out.writeLong(kv.modRevision());
-          out.writeLong(kv.version());
-          out.writeLong(kv.lease());
-          if (isLarge(kv)) {
-            CRC32C checksum = new CRC32C();
-            checksum.update(kv.value().toByteArray());
-            out.writeInt(kv.value().size());
-            out.writeInt((int) checksum.getValue());
-          } else {
-            kv.value().writeTo(out);
-          }
-        });
+    return h64(out -> {
+      out.writeByte(1);
+      out.writeByte(kv.key().size());
+      kv.key().writeTo(out);
+      out.writeLong(kv.createRevision());
+      out.writeLong(kv.modRevision());
+      out.writeLong(kv.version());
+      out.writeLong(kv.lease());
+      if (isLarge(kv)) {
+        CRC32C checksum = new CRC32C();
+        checksum.update(kv.value().toByteArray());
+        out.writeInt(kv.value().size());
+        out.writeInt((int) checksum.getValue());
+      } else {
+        kv.value().writeTo(out);
+      }
+    });
   }
 
   private static long hash(Change change, int sub) {
     if (change.kind() == Change.Kind.PUT) {
       return mix(hash(change.keyValue()) ^ mix(sub + 2L));
     }
-    return h64(
-        out -> {
-          out.writeByte(3);
-          out.writeLong(change.keyValue().modRevision());
-          out.writeInt(sub);
-          out.writeByte(change.keyValue().key().size());
-          change.keyValue().key().writeTo(out);
-        });
+    return h64(out -> {
+      out.writeByte(3);
+      out.writeLong(change.keyValue().modRevision());
+      out.writeInt(sub);
+      out.writeByte(change.keyValue().key().size());
+      change.keyValue().key().writeTo(out);
+    });
   }
 
   private interface Fields {
@@ -390,14 +388,12 @@ final class NaiveStore {
   /// Returns the changes of the keys in any of the ranges.
   static List<ChangeSet> only(List<KeyRange> ranges, List<ChangeSet> revisions) {
     return revisions.stream()
-        .map(
-            revision ->
-                new ChangeSet(
-                    revision.revision(),
-                    revision.changes().stream()
-                        .filter(
-                            it -> ranges.stream().anyMatch(r -> r.contains(it.keyValue().key())))
-                        .toList()))
+        .map(revision ->
+            new ChangeSet(
+                revision.revision(),
+                revision.changes().stream()
+                    .filter(it -> ranges.stream().anyMatch(r -> r.contains(it.keyValue().key())))
+                    .toList()))
         .filter(revision -> !revision.changes().isEmpty())
         .toList();
   }

@@ -111,14 +111,13 @@ class SstCorruptionTest {
   void corruptBlock_compactedInTheBackground_failsAnIdleStore() throws Exception {
     // RocksDB compacts once six files overlap, if not sooner, and retries after reopening.
     var _ =
-        catchThrowable(
-            () -> {
-              for (int files = 0; files < 6; files++) {
-                store.put("a", "first");
-                store.put("n", "behind the damaged key");
-                store.store().flush();
-              }
-            });
+        catchThrowable(() -> {
+          for (int files = 0; files < 6; files++) {
+            store.put("a", "first");
+            store.put("n", "behind the damaged key");
+            store.store().flush();
+          }
+        });
     CompletableFuture<Throwable> whileIdle = new CompletableFuture<>();
 
     store.crash();

@@ -98,12 +98,11 @@ class StoreErasureTest {
   /// The key is the first of a file, which the manifest records, and the boundary of a block.
   @Test
   void secretKey_erased_isInNoFile() throws IOException {
-    store.write(
-        txn -> {
-          IntStream.range(0, 512).forEach(i -> txn.put(bytes("a" + i), bytes(""), 0));
-          txn.put(bytes("b" + SECRET), bytes(""), 0);
-          IntStream.range(0, 600).forEach(i -> txn.put(bytes("c" + i), bytes(""), 0));
-        });
+    store.write(txn -> {
+      IntStream.range(0, 512).forEach(i -> txn.put(bytes("a" + i), bytes(""), 0));
+      txn.put(bytes("b" + SECRET), bytes(""), 0);
+      IntStream.range(0, 600).forEach(i -> txn.put(bytes("c" + i), bytes(""), 0));
+    });
     store.delete("b" + SECRET);
     store.put("d", "the delete's event names the key");
     store.store().flush();

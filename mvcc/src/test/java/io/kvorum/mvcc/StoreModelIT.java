@@ -41,13 +41,12 @@ class StoreModelIT {
     AtomicLong nextSeed = new AtomicLong(FIRST_SEED);
     List<Callable<Boolean>> workers = new ArrayList<>();
     for (int i = 0; i < WORKERS; i++) {
-      workers.add(
-          () -> {
-            while (done.get() < operations) {
-              done.addAndGet(run(nextSeed.getAndIncrement()));
-            }
-            return true;
-          });
+      workers.add(() -> {
+        while (done.get() < operations) {
+          done.addAndGet(run(nextSeed.getAndIncrement()));
+        }
+        return true;
+      });
     }
     try (ExecutorService threads = Executors.newFixedThreadPool(WORKERS)) {
       for (Future<Boolean> worker : threads.invokeAll(workers)) {

@@ -30,21 +30,17 @@ class StoreRebaseTest {
   }
 
   private void beginAndEvict() {
-    store.apply(
-        batch -> {
-          StoreRebase rebase = batch.rebase();
-          rebase.begin(17);
-          ByteString last = rebase.evict(ByteString.EMPTY, 1).orElseThrow();
-          assertThat(rebase.evict(last, 5)).contains(bytes("kept"));
-        });
+    store.apply(batch -> {
+      StoreRebase rebase = batch.rebase();
+      rebase.begin(17);
+      ByteString last = rebase.evict(ByteString.EMPTY, 1).orElseThrow();
+      assertThat(rebase.evict(last, 5)).contains(bytes("kept"));
+    });
   }
 
   private void restore(String key, String value, long revision) {
-    store.apply(
-        batch ->
-            batch
-                .rebase()
-                .restore(new StoredKeyValue(bytes(key), bytes(value), 2, revision, 1, 0)));
+    store.apply(batch ->
+        batch.rebase().restore(new StoredKeyValue(bytes(key), bytes(value), 2, revision, 1, 0)));
   }
 
   private boolean isRebasing() {

@@ -212,24 +212,20 @@ class UndoWindowTest {
     String value = "x".repeat(950);
     store.write(
         txn -> IntStream.range(0, 2_048).forEach(i -> txn.put(bytes("c" + i), bytes(value), 0)));
-    store.apply(
-        batch ->
-            IntStream.range(0, 2_050)
-                .forEach(
-                    i ->
-                        TestStore.write(
-                            batch,
-                            txn -> txn.put(bytes(i % 2 == 0 ? "a" : "b"), bytes(value), 0))));
+    store.apply(batch ->
+        IntStream.range(0, 2_050)
+            .forEach(i ->
+                TestStore.write(
+                    batch, txn -> txn.put(bytes(i % 2 == 0 ? "a" : "b"), bytes(value), 0))));
     store.write(txn -> txn.deleteRange(TestStore.range("c", "d")));
     Map<Character, Double> shares = new TreeMap<>();
 
     try (ReadTxn txn = store.store().read()) {
-      txn.sampleHistory(
-          sample ->
-              shares.merge(
-                  (char) sample.key().byteAt(0),
-                  (double) sample.bytes() / txn.historyBytes(),
-                  Double::sum));
+      txn.sampleHistory(sample ->
+          shares.merge(
+              (char) sample.key().byteAt(0),
+              (double) sample.bytes() / txn.historyBytes(),
+              Double::sum));
     }
 
     assertThat(shares.get('a')).isBetween(0.22, 0.28);

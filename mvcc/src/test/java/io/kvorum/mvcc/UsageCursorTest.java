@@ -25,12 +25,11 @@ class UsageCursorTest {
   static void fill(@TempDir Path directory) {
     store = TestStore.in(directory.resolve("db"), TestStore.SMALL.withTargetBlockKeys(BLOCK_KEYS));
     var _ =
-        store.write(
-            txn -> {
-              for (int i = 0; i < KEYS; i++) {
-                txn.put(key(i), copyFromUtf8("abc"), 0);
-              }
-            });
+        store.write(txn -> {
+          for (int i = 0; i < KEYS; i++) {
+            txn.put(key(i), copyFromUtf8("abc"), 0);
+          }
+        });
   }
 
   @AfterAll

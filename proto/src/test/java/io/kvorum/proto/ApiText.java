@@ -57,11 +57,10 @@ final class ApiText {
 
   private static void addEnum(EnumDescriptor type, List<String> lines) {
     type.getValues()
-        .forEach(
-            value ->
-                lines.add(
-                    "value %s.%s = %d"
-                        .formatted(type.getFullName(), value.getName(), value.getNumber())));
+        .forEach(value ->
+            lines.add(
+                "value %s.%s = %d"
+                    .formatted(type.getFullName(), value.getName(), value.getNumber())));
   }
 
   private static String field(FieldDescriptor field) {

@@ -121,9 +121,8 @@ public final class RaftCore {
     }
     Optional<Persist> persist =
         state.writes().next(state.termAndVote(), state.commits().committed());
-    persist.ifPresent(
-        command ->
-            state.heldMessages().onWriteIssued(command.sequence(), state.writes().writtenIndex()));
+    persist.ifPresent(command ->
+        state.heldMessages().onWriteIssued(command.sequence(), state.writes().writtenIndex()));
     List<Entry> committed =
         state
             .commits()

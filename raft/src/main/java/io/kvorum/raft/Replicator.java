@@ -86,12 +86,9 @@ final class Replicator {
     boolean wasActive =
         state
             .quorum()
-            .hasQuorum(
-                member ->
-                    member.equals(state.self())
-                        || findProgress(member)
-                            .filter(FollowerProgress::isRecentlyActive)
-                            .isPresent());
+            .hasQuorum(member ->
+                member.equals(state.self())
+                    || findProgress(member).filter(FollowerProgress::isRecentlyActive).isPresent());
     progress.values().forEach(FollowerProgress::clearActive);
     return wasActive;
   }
@@ -101,23 +98,21 @@ final class Replicator {
   void replicate() {
     long last = state.log().lastIndex();
     long commit = state.commits().committed();
-    progress.forEach(
-        (member, follower) -> {
-          boolean sent = true;
-          while (sent
-              && !follower.isPaused()
-              && ((follower.nextIndex() <= last && follower.hasCapacity())
-                  || follower.needsCommitUpdate(commit))) {
-            sent = sendAppend(member, follower);
-          }
-        });
+    progress.forEach((member, follower) -> {
+      boolean sent = true;
+      while (sent
+          && !follower.isPaused()
+          && ((follower.nextIndex() <= last && follower.hasCapacity())
+              || follower.needsCommitUpdate(commit))) {
+        sent = sendAppend(member, follower);
+      }
+    });
   }
 
   void broadcastHeartbeat(long readRound) {
     long commit = state.commits().committed();
-    progress.forEach(
-        (member, follower) ->
-            state.send(member, new Heartbeat(Math.min(follower.matchIndex(), commit), readRound)));
+    progress.forEach((member, follower) ->
+        state.send(member, new Heartbeat(Math.min(follower.matchIndex(), commit), readRound)));
   }
 
   /// Handles an append reply. Returns whether the commit index might advance as a result.

@@ -31,11 +31,8 @@ final class HealthCheck {
   Optional<Throwable> failure() {
     return member
         .filter(local -> !local.isRunning())
-        .map(
-            local ->
-                local
-                    .failure()
-                    .orElse(new IllegalStateException("the embedded member is starting")))
+        .map(local ->
+            local.failure().orElse(new IllegalStateException("the embedded member is starting")))
         .or(() -> election.flatMap(LeaderElection::failure))
         .or(this::readFailure);
   }

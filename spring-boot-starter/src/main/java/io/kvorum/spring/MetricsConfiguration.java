@@ -30,16 +30,14 @@ final class MetricsConfiguration {
   MeterBinder kvorumGauges(
       ObjectProvider<LeaderElection> elections, ObjectProvider<InstanceMember> members) {
     return registry -> {
-      elections.ifAvailable(
-          election ->
-              Gauge.builder("kvorum.election.leader", () -> election.isLeader() ? 1 : 0)
-                  .description("Whether this instance leads the application's election")
-                  .register(registry));
-      members.ifAvailable(
-          member ->
-              Gauge.builder("kvorum.member.running", () -> member.isRunning() ? 1 : 0)
-                  .description("Whether this instance's embedded member is running")
-                  .register(registry));
+      elections.ifAvailable(election ->
+          Gauge.builder("kvorum.election.leader", () -> election.isLeader() ? 1 : 0)
+              .description("Whether this instance leads the application's election")
+              .register(registry));
+      members.ifAvailable(member ->
+          Gauge.builder("kvorum.member.running", () -> member.isRunning() ? 1 : 0)
+              .description("Whether this instance's embedded member is running")
+              .register(registry));
     };
   }
 

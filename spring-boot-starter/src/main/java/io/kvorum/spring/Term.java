@@ -71,14 +71,13 @@ final class Term {
   /// Waits until the interrupted methods have returned, and reports those that are slow to.
   synchronized void awaitInterrupted() {
     if (!awaitIdle(INTERRUPT_GRACE)) {
-      running.forEach(
-          (thread, method) ->
-              log.warn(
-                  method
-                      + " is still running on the thread "
-                      + thread.getName()
-                      + ", although its term has ended and it was interrupted; it may overlap with"
-                      + " the next leader"));
+      running.forEach((thread, method) ->
+          log.warn(
+              method
+                  + " is still running on the thread "
+                  + thread.getName()
+                  + ", although its term has ended and it was interrupted; it may overlap with"
+                  + " the next leader"));
       awaitIdle(Duration.ofNanos(Long.MAX_VALUE));
     }
   }

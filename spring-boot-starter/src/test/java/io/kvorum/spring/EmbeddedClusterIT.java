@@ -89,13 +89,12 @@ class EmbeddedClusterIT {
 
   private void rollOut(Map<String, Launch> running, List<String> members) {
     listMembers(members);
-    running.replaceAll(
-        (name, old) -> {
-          old.context().close();
-          Launch next = launch(name);
-          next.awaitReady();
-          return next;
-        });
+    running.replaceAll((name, old) -> {
+      old.context().close();
+      Launch next = launch(name);
+      next.awaitReady();
+      return next;
+    });
   }
 
   private static KvorumClient client(Launch instance) {

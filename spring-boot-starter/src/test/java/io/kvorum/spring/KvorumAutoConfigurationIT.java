@@ -40,11 +40,10 @@ class KvorumAutoConfigurationIT {
 
     runner
         .withPropertyValues("kvorum.endpoints=" + endpoint(kvorum))
-        .run(
-            context -> {
-              client.set(context.getBean(KvorumClient.class));
-              assertThat(context.getBean(KvorumClient.class).putIfAbsent("key", "value")).isTrue();
-            });
+        .run(context -> {
+          client.set(context.getBean(KvorumClient.class));
+          assertThat(context.getBean(KvorumClient.class).putIfAbsent("key", "value")).isTrue();
+        });
 
     assertThat(client.get())
         .extracting(KvorumClient::connectionState)
@@ -58,11 +57,10 @@ class KvorumAutoConfigurationIT {
     runner
         .withPropertyValues("kvorum.endpoints=" + endpoint(kvorum))
         .withBean(CallListener.class, () -> (method, latency, failure) -> methods.add(method))
-        .run(
-            context -> {
-              context.getBean(KvorumClient.class).put("key", "value");
-              await().atMost(TIMEOUT).until(() -> methods.contains("etcdserverpb.KV/Put"));
-            });
+        .run(context -> {
+          context.getBean(KvorumClient.class).put("key", "value");
+          await().atMost(TIMEOUT).until(() -> methods.contains("etcdserverpb.KV/Put"));
+        });
   }
 
   @Test
@@ -83,11 +81,10 @@ class KvorumAutoConfigurationIT {
             "kvorum.endpoints=" + endpoint(kvorum),
             "kvorum.instance-name=a",
             "kvorum.embedded.members=a=localhost:1")
-        .run(
-            context -> {
-              assertThat(context.getBeansOfType(InstanceMember.class)).isEmpty();
-              assertThat(context.getBean(KvorumClient.class).putIfAbsent("key", "value")).isTrue();
-            });
+        .run(context -> {
+          assertThat(context.getBeansOfType(InstanceMember.class)).isEmpty();
+          assertThat(context.getBean(KvorumClient.class).putIfAbsent("key", "value")).isTrue();
+        });
   }
 
   @Test
@@ -116,10 +113,8 @@ class KvorumAutoConfigurationIT {
             "kvorum.ssl-bundle=production",
             "kvorum.username=alice",
             "kvorum.password=secret")
-        .run(
-            context ->
-                assertThat(context.getBean(KvorumClient.class).putIfAbsent("key", "value"))
-                    .isTrue());
+        .run(context ->
+            assertThat(context.getBean(KvorumClient.class).putIfAbsent("key", "value")).isTrue());
   }
 
   @Nested
@@ -136,10 +131,8 @@ class KvorumAutoConfigurationIT {
               "kvorum.ssl-bundle=kvorum",
               "kvorum.username=root",
               "kvorum.password=secret")
-          .run(
-              context ->
-                  assertThat(context.getBean(KvorumClient.class).putIfAbsent("key", "value"))
-                      .isTrue());
+          .run(context ->
+              assertThat(context.getBean(KvorumClient.class).putIfAbsent("key", "value")).isTrue());
     }
   }
 

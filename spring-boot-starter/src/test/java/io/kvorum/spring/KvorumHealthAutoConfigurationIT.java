@@ -36,17 +36,16 @@ class KvorumHealthAutoConfigurationIT {
 
   @Test
   void healthyCluster_stopsResponding_isDownUntilItRecovers(TestCluster kvorum) {
-    runner.run(
-        context -> {
-          HealthIndicator indicator = context.getBean(HealthIndicator.class);
-          await().atMost(TIMEOUT).until(() -> indicator.health().getStatus().equals(Status.UP));
+    runner.run(context -> {
+      HealthIndicator indicator = context.getBean(HealthIndicator.class);
+      await().atMost(TIMEOUT).until(() -> indicator.health().getStatus().equals(Status.UP));
 
-          try (Fault _ = kvorum.leader().blockClients()) {
-            assertThat(indicator.health().getStatus()).isEqualTo(Status.DOWN);
-          }
+      try (Fault _ = kvorum.leader().blockClients()) {
+        assertThat(indicator.health().getStatus()).isEqualTo(Status.DOWN);
+      }
 
-          await().atMost(TIMEOUT).until(() -> indicator.health().getStatus().equals(Status.UP));
-        });
+      await().atMost(TIMEOUT).until(() -> indicator.health().getStatus().equals(Status.UP));
+    });
   }
 
   @Test

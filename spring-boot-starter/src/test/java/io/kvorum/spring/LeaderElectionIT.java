@@ -200,10 +200,9 @@ class LeaderElectionIT {
   @Test
   void annotationThatCannotWork_contextStarted_fails() {
     assertThatThrownBy(() -> start("a", "0s", FinalMethod.class)).hasMessageContaining("or final");
-    assertThatThrownBy(
-            () ->
-                instances.start(
-                    "a", List.of("kvorum.endpoints=localhost:1"), WithoutDependencies.class))
+    assertThatThrownBy(() ->
+            instances.start(
+                "a", List.of("kvorum.endpoints=localhost:1"), WithoutDependencies.class))
         .hasMessageContaining("requires the property kvorum.election");
   }
 

@@ -202,11 +202,8 @@ class PropertyValuesTest {
     new ApplicationContextRunner()
         .withConfiguration(AutoConfigurations.of(KvorumAutoConfiguration.class))
         .withPropertyValues("kvorum.endpoints=45500")
-        .run(
-            context ->
-                assertThat(context)
-                    .getFailure()
-                    .hasRootCauseMessage("expected host:port, got 45500"));
+        .run(context ->
+            assertThat(context).getFailure().hasRootCauseMessage("expected host:port, got 45500"));
   }
 
   @Test
@@ -218,9 +215,8 @@ class PropertyValuesTest {
             "kvorum.shutdown-timeout=0",
             "kvorum.namespace=",
             "kvorum.embedded.root-password='$ECRET${'")
-        .run(
-            context ->
-                assertThat(context.getBean(KvorumProperties.class).sessionTtl()).hasSeconds(30));
+        .run(context ->
+            assertThat(context.getBean(KvorumProperties.class).sessionTtl()).hasSeconds(30));
   }
 
   @Test

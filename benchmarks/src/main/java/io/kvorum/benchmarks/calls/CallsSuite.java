@@ -121,14 +121,13 @@ public record CallsSuite(long seed, double scale, int rounds, Pattern nameFilter
     long revision = Math.max(kvorum.revision(), etcd.revision());
     List<Store.Revisions> written =
         Stream.of(kvorum, etcd)
-            .map(
-                server ->
-                    CompletableFuture.supplyAsync(
-                        () -> {
-                          server.advanceTo(revision);
-                          return store.writeTo(server.client());
-                        },
-                        Thread::startVirtualThread))
+            .map(server ->
+                CompletableFuture.supplyAsync(
+                    () -> {
+                      server.advanceTo(revision);
+                      return store.writeTo(server.client());
+                    },
+                    Thread::startVirtualThread))
             .toList()
             .stream()
             .map(CompletableFuture::join)

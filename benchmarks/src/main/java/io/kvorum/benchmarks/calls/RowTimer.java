@@ -72,12 +72,11 @@ final class RowTimer implements AutoCloseable {
         summarize(measured.getFirst()),
         row.baseline().map(_ -> summarize(measured.getLast())),
         row.baseline()
-            .flatMap(
-                _ ->
-                    row.check()
-                        .findDifference(
-                            measured.getLast().getFirst().responses(),
-                            measured.getFirst().getFirst().responses())));
+            .flatMap(_ ->
+                row.check()
+                    .findDifference(
+                        measured.getLast().getFirst().responses(),
+                        measured.getFirst().getFirst().responses())));
   }
 
   /// CPU time is summed, because the kernel counts it in steps of 10 ms.
@@ -102,15 +101,14 @@ final class RowTimer implements AutoCloseable {
       int client = i;
       SplittableRandom random = seeds.split();
       tasks.add(
-          threads.submit(
-              () -> {
-                List<? extends Response<?>> responses;
-                do {
-                  responses = side.task().run(client, random);
-                  operations.incrementAndGet();
-                } while (System.nanoTime() - startNanos < duration.toNanos());
-                return duration.isZero() ? responses : List.of();
-              }));
+          threads.submit(() -> {
+            List<? extends Response<?>> responses;
+            do {
+              responses = side.task().run(client, random);
+              operations.incrementAndGet();
+            } while (System.nanoTime() - startNanos < duration.toNanos());
+            return duration.isZero() ? responses : List.of();
+          }));
     }
     List<? extends Response<?>> responses = List.of();
     try {

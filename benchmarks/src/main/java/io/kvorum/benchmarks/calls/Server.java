@@ -58,12 +58,11 @@ final class Server implements AutoCloseable {
     AtomicLong missing = new AtomicLong(revision - revision());
     try (ExecutorService writers = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = 0; i < FILLING_WRITERS; i++) {
-        writers.execute(
-            () -> {
-              while (missing.getAndDecrement() > 0) {
-                client().call(KVGrpc.getPutMethod(), put);
-              }
-            });
+        writers.execute(() -> {
+          while (missing.getAndDecrement() > 0) {
+            client().call(KVGrpc.getPutMethod(), put);
+          }
+        });
       }
     }
   }

@@ -99,10 +99,9 @@ record Watches(Store store, Store.Revisions revisions) {
   private List<WatchCreateRequest.Builder> quietKeys(RandomGenerator random) {
     long lastStart = revisions.last() - store.quiet.count();
     return IntStream.range(0, store.quiet.count())
-        .mapToObj(
-            i ->
-                one(store.quiet.key(i))
-                    .setStartRevision(random.nextLong(revisions.beforeBusy(), lastStart)))
+        .mapToObj(i ->
+            one(store.quiet.key(i))
+                .setStartRevision(random.nextLong(revisions.beforeBusy(), lastStart)))
         .toList();
   }
 

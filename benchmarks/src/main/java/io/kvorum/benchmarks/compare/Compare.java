@@ -261,11 +261,10 @@ public final class Compare implements Callable<Integer> {
         Executors.newFixedThreadPool(suite.isLight() ? clusters.size() : 1)) {
       List<Callable<Cluster>> tasks = new ArrayList<>();
       for (Cluster cluster : clusters.values()) {
-        tasks.add(
-            () -> {
-              benchmarkCase.warmUp(cluster, duration);
-              return cluster;
-            });
+        tasks.add(() -> {
+          benchmarkCase.warmUp(cluster, duration);
+          return cluster;
+        });
       }
       for (Future<Cluster> task : threads.invokeAll(tasks)) {
         var _ = task.get();

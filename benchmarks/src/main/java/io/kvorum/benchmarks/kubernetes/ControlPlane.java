@@ -117,15 +117,14 @@ public final class ControlPlane implements AutoCloseable {
     this.nodes = new Resource(shape.nodeKeys(), LARGE_VALUES);
     this.pods = new Resource(shape.podKeys(), LARGE_VALUES);
     long revision = Math.max(leases.list(), Math.max(nodes.list(), pods.list()));
-    onLoop(
-        () -> {
-          for (int i = 0; i < apiServers.size(); i++) {
-            for (BenchmarkKeys keys : shape.resources()) {
-              watches.add(new Watch(apiServers.get(i), keys, revision));
-              watches.getLast().start(members.get(i));
-            }
-          }
-        });
+    onLoop(() -> {
+      for (int i = 0; i < apiServers.size(); i++) {
+        for (BenchmarkKeys keys : shape.resources()) {
+          watches.add(new Watch(apiServers.get(i), keys, revision));
+          watches.getLast().start(members.get(i));
+        }
+      }
+    });
     this.periodicCalls =
         shape.hasPeriodicCalls()
             ? Optional.of(
@@ -152,12 +151,11 @@ public final class ControlPlane implements AutoCloseable {
 
   /// Sends requests at this rate from now on. Requests that are overdue are not sent.
   public void setRate(double requestsPerSecond) {
-    onLoop(
-        () -> {
-          this.requestsPerSecond = requestsPerSecond;
-          nextDueNanos = System.nanoTime();
-          sendDueRequests(++schedule);
-        });
+    onLoop(() -> {
+      this.requestsPerSecond = requestsPerSecond;
+      nextDueNanos = System.nanoTime();
+      sendDueRequests(++schedule);
+    });
   }
 
   /// Discards the statistics so far, and returns those of the next `duration`.
@@ -193,9 +191,8 @@ public final class ControlPlane implements AutoCloseable {
         && loop.submit(() -> pendingCalls > 0 || pendingEvents > 0).sync().getNow()) {
       Thread.sleep(10);
     }
-    onLoop(
-        () ->
-            stats.watchLag().recordValueWithCount(Stats.FAILURE_NANOS, Math.max(0, pendingEvents)));
+    onLoop(() ->
+        stats.watchLag().recordValueWithCount(Stats.FAILURE_NANOS, Math.max(0, pendingEvents)));
     return takeStats();
   }
 
@@ -360,13 +357,12 @@ public final class ControlPlane implements AutoCloseable {
 
           @Override
           public void onClose(Status status, Metadata trailers) {
-            confine(
-                () -> {
-                  pendingCalls--;
-                  if (!status.isOk()) {
-                    onFailure.accept(status);
-                  }
-                });
+            confine(() -> {
+              pendingCalls--;
+              if (!status.isOk()) {
+                onFailure.accept(status);
+              }
+            });
           }
         },
         new Metadata());
@@ -495,13 +491,12 @@ public final class ControlPlane implements AutoCloseable {
       if (response.getCanceled()) {
         cancellation = response;
       }
-      confine(
-          () -> {
-            if (response.getEventsCount() == 0 && !response.getCreated()) {
-              revision = Math.max(revision, response.getHeader().getRevision());
-            }
-            response.getEventsList().forEach(this::onEvent);
-          });
+      confine(() -> {
+        if (response.getEventsCount() == 0 && !response.getCreated()) {
+          revision = Math.max(revision, response.getHeader().getRevision());
+        }
+        response.getEventsList().forEach(this::onEvent);
+      });
     }
 
     private void onEvent(Event event) {

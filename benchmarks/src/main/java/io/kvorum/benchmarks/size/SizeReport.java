@@ -54,12 +54,11 @@ final class SizeReport {
     List<String> lines = new ArrayList<>(List.of(heading, ""));
     lines.add("| | " + String.join(" | ", columns) + " |");
     lines.add("|---|" + "--:|".repeat(columns.size()));
-    cellsByRow.forEach(
-        (row, cells) ->
-            lines.add(
-                columns.stream()
-                    .map(column -> cells.getOrDefault(column, ""))
-                    .collect(joining(" | ", "| " + row + " | ", " |"))));
+    cellsByRow.forEach((row, cells) ->
+        lines.add(
+            columns.stream()
+                .map(column -> cells.getOrDefault(column, ""))
+                .collect(joining(" | ", "| " + row + " | ", " |"))));
     var _ = Files.write(file, lines);
   }
 }

@@ -25,11 +25,10 @@ record BackupHistory(BackupInspector backup, AdminSession session) implements Hi
 
   @Override
   public DiffResponse diff(DiffRequest request, Consumer<DiffResponse> consumer) {
-    return call(
-        () ->
-            request.getTo().equals(RevisionSelector.getDefaultInstance())
-                ? backup.diff(request, session.client(), consumer)
-                : backup.diff(request, consumer));
+    return call(() ->
+        request.getTo().equals(RevisionSelector.getDefaultInstance())
+            ? backup.diff(request, session.client(), consumer)
+            : backup.diff(request, consumer));
   }
 
   @Override

@@ -73,10 +73,9 @@ final class DoctorCommand implements Callable<Integer> {
     CompletableFuture<DoctorResponse> withQuorum = new CompletableFuture<>();
     CompletableFuture<?>[] checks =
         calls.values().stream()
-            .map(
-                call ->
-                    call.thenApply(
-                        report -> report.getFailureTolerance() >= 0 && withQuorum.complete(report)))
+            .map(call ->
+                call.thenApply(
+                    report -> report.getFailureTolerance() >= 0 && withQuorum.complete(report)))
             .toArray(CompletableFuture<?>[]::new);
     CompletableFuture.anyOf(withQuorum, CompletableFuture.allOf(checks))
         .exceptionally(_ -> null)

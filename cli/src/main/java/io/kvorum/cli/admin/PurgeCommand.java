@@ -107,7 +107,8 @@ final class PurgeCommand implements Callable<Integer> {
           * The files of removed members, standbys, mirrors, and the caches of clients.
           * Blocks that the file system has freed but not overwritten.
         The names of the keys that revision %d deleted stay until a later revision is purged.
-        If a credential has leaked, replace it."""
+        If a credential has leaked, replace it.\
+        """
             .formatted(revision));
     List<String> doubts = new ArrayList<>();
     if (!pending.isEmpty()) {
@@ -162,7 +163,8 @@ final class PurgeCommand implements Callable<Integer> {
             """
 
             The archive has a new base, %1$s/%2$s
-            The purged data stays in the objects of %1$s with a log index below %3$d."""
+            The purged data stays in the objects of %1$s with a log index below %3$d.\
+            """
                 .formatted(base.getTimeline(), base.getName(), base.getCleanIndex()));
       }
     }

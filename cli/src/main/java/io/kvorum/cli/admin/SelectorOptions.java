@@ -59,11 +59,10 @@ final class SelectorOptions {
   Optional<String> wideningHint() {
     return singleKey()
         .map(SurrogateEscape::decode)
-        .map(
-            key ->
-                key.contains("*")
-                    ? "for a pattern, use --glob " + ShellWord.of(key)
-                    : "for a prefix, add --prefix");
+        .map(key ->
+            key.contains("*")
+                ? "for a pattern, use --glob " + ShellWord.of(key)
+                : "for a prefix, add --prefix");
   }
 
   boolean hasRangeEnd() {

@@ -85,10 +85,9 @@ final class UndoCommand implements Runnable, RollbackOptions.Wording, UsageHints
         throw CommandException.badArguments(
             "a list can have at most " + MAX_LISTED_REVISIONS + " revisions");
       }
-      spans.forEach(
-          it ->
-              LongStream.rangeClosed(it.first(), it.last())
-                  .forEach(request.getSelectorBuilder()::addRevisions));
+      spans.forEach(it ->
+          LongStream.rangeClosed(it.first(), it.last())
+              .forEach(request.getSelectorBuilder()::addRevisions));
     }
     options.run(session, session, request, this);
   }

@@ -72,10 +72,8 @@ public final class ArchiveOptions {
     boolean isFullName = all.stream().map(Timeline::fullName).anyMatch(incarnation::equals);
     List<Timeline> selected =
         all.stream()
-            .filter(
-                it ->
-                    incarnation.isEmpty()
-                        || incarnation.equals(isFullName ? it.fullName() : it.name()))
+            .filter(it ->
+                incarnation.isEmpty() || incarnation.equals(isFullName ? it.fullName() : it.name()))
             .toList();
     if (selected.stream().map(Timeline::name).distinct().count() != 1) {
       throw CommandException.badArguments(

@@ -53,15 +53,12 @@ public final class ArchiveRestorer implements ArchiveReader.Listener {
               .formatted(plan.point()));
     }
     plan.timeline().truncated().stream()
-        .filter(
-            it ->
-                it.revision() == plan.revision()
-                    && it.position().index() > plan.timeline().lastIndex())
-        .forEach(
-            it ->
-                onWarning(
-                    it.name()
-                        + " is truncated, so the latest changes to leases and users are missing"));
+        .filter(it ->
+            it.revision() == plan.revision() && it.position().index() > plan.timeline().lastIndex())
+        .forEach(it ->
+            onWarning(
+                it.name()
+                    + " is truncated, so the latest changes to leases and users are missing"));
     if (wanted.isPresent()
         && plan.point().equals(plan.timeline().endOf(plan.timeline().lastRevision()))) {
       context.warn(

@@ -124,10 +124,9 @@ final class LoadReport {
     return result.serverThreads().entrySet().stream()
         .filter(thread -> thread.getValue() / result.seconds() >= MIN_BUSY_CORES)
         .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
-        .map(
-            thread ->
-                String.format(
-                    Locale.ROOT, "%s %.2f", thread.getKey(), thread.getValue() / result.seconds()))
+        .map(thread ->
+            String.format(
+                Locale.ROOT, "%s %.2f", thread.getKey(), thread.getValue() / result.seconds()))
         .toList();
   }
 

@@ -74,9 +74,8 @@ record ClusterPlan(
     Deque<String> remaining = new ArrayDeque<>(arguments);
     int size =
         parseNumber(remaining.isEmpty() ? "" : remaining.remove(), MAX_SIZE)
-            .orElseThrow(
-                () ->
-                    new UsageException("the first argument must be the number of members, 1 to 5"));
+            .orElseThrow(() ->
+                new UsageException("the first argument must be the number of members, 1 to 5"));
     List<Integer> ports = defaultPorts(size);
     Path directory = Path.of("kvorum-cluster");
     List<String> serverFlags = new ArrayList<>();

@@ -72,7 +72,8 @@ final class ExistingCluster {
           %1$s is the data directory of one member, but this command needs a directory with the \
           subdirectories n1, n2, and so on.
           To start that member, run `kvorum server --data-dir %2$s`, adding its name and URLs if \
-          they are not the defaults."""
+          they are not the defaults.\
+          """
               .formatted(directory, ShellWord.of(directory.toString())));
     }
     Optional<StoredMember> first = stored.stream().filter(it -> it.self().isPresent()).findFirst();
@@ -101,7 +102,8 @@ final class ExistingCluster {
           there is data in %s, but none for %s, which would form an empty cluster.
           To keep the data, put the missing directories back, or start a member that has data \
           with 'kvorum server --force-new-cluster', adding its name, data directory, and URLs.
-          To create a new cluster, choose another --data-dir."""
+          To create a new cluster, choose another --data-dir.\
+          """
               .formatted(
                   withData.stream()
                       .map(name -> plan.directory().resolve(name).toString())
@@ -148,7 +150,8 @@ final class ExistingCluster {
           the cluster in %s does not match this command: %s.
           Its members have the peer URLs %s.
           To resume it, %s.
-          To create a new cluster, choose another --data-dir."""
+          To create a new cluster, choose another --data-dir.\
+          """
               .formatted(
                   directory,
                   conflict.get(),

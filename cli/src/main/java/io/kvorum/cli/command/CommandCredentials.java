@@ -32,8 +32,7 @@ public interface CommandCredentials {
         .filter(Console::isTerminal)
         .map(console -> console.readPassword("%s", prompt))
         .map(String::new)
-        .orElseThrow(
-            () ->
-                new CommandException(exitCode, "cannot prompt for a password without a terminal"));
+        .orElseThrow(() ->
+            new CommandException(exitCode, "cannot prompt for a password without a terminal"));
   }
 }

@@ -88,13 +88,12 @@ public final class CommandMain {
     System.setProperty("io.netty.jfr.enabled", "false");
     System.setProperty("io.netty.transport.noNative", "true");
     LogManager.getLogManager().reset(); // gRPC logs a stack trace for an unresolvable host
-    Thread.setDefaultUncaughtExceptionHandler(
-        (_, error) -> {
-          // A call that is canceled on exit can be rejected by an event loop that has already
-          // terminated.
-          if (!(error instanceof RejectedExecutionException)) {
-            error.printStackTrace();
-          }
-        });
+    Thread.setDefaultUncaughtExceptionHandler((_, error) -> {
+      // A call that is canceled on exit can be rejected by an event loop that has already
+      // terminated.
+      if (!(error instanceof RejectedExecutionException)) {
+        error.printStackTrace();
+      }
+    });
   }
 }

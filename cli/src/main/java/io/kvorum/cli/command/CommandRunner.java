@@ -53,9 +53,8 @@ public final class CommandRunner {
     return configureSyntax(commandLine)
         .setOut(new PrintWriter(context.host().out(), true, UTF_8))
         .setErr(new PrintWriter(context.host().err(), true, UTF_8))
-        .setDefaultValueProvider(
-            option ->
-                environmentVariable(option).map(context.host().environment()::get).orElse(null))
+        .setDefaultValueProvider(option ->
+            environmentVariable(option).map(context.host().environment()::get).orElse(null))
         .setExecutionStrategy(this::execute)
         .setParameterExceptionHandler((error, _) -> reportUsageError(rootCause(error)))
         .setExecutionExceptionHandler((error, command, _) -> reportFailure(error, command))
@@ -99,10 +98,8 @@ public final class CommandRunner {
 
   private static Duration parseDuration(String text) {
     return GoDuration.parse(text)
-        .orElseThrow(
-            () ->
-                new TypeConversionException(
-                    "'" + text + "' is not a duration such as 500ms or 1m30s"));
+        .orElseThrow(() ->
+            new TypeConversionException("'" + text + "' is not a duration such as 500ms or 1m30s"));
   }
 
   private static boolean parseBoolean(String text) {
@@ -200,10 +197,8 @@ public final class CommandRunner {
 
   private static boolean isOptionOfSubcommand(CommandLine parent, String name) {
     return parent.getSubcommands().values().stream()
-        .anyMatch(
-            it ->
-                it.getCommandSpec().optionsMap().containsKey(name)
-                    || isOptionOfSubcommand(it, name));
+        .anyMatch(it ->
+            it.getCommandSpec().optionsMap().containsKey(name) || isOptionOfSubcommand(it, name));
   }
 
   /// Like etcdctl, distinguishes an invalid argument or ID from an unknown command or a malformed

@@ -74,9 +74,8 @@ public sealed interface RevisionArgument {
     LocalDate today = LocalDate.now(clock);
     return Stream.of(today, today.minusDays(1), today.minusDays(2))
         .map(day -> day.atTime(time))
-        .flatMap(
-            local ->
-                clock.getZone().getRules().getValidOffsets(local).stream().map(local::toInstant))
+        .flatMap(local ->
+            clock.getZone().getRules().getValidOffsets(local).stream().map(local::toInstant))
         .filter(instant -> !instant.isAfter(clock.instant()))
         .max(Comparator.naturalOrder())
         .orElseThrow();

@@ -201,13 +201,12 @@ final class ConfigFile {
 
   private static String describeMistake(List<String> meant) {
     return meant.stream()
-        .map(
-            path -> {
-              int dot = path.lastIndexOf('.');
-              return dot < 0
-                  ? path + " at the top level"
-                  : path.substring(dot + 1) + " under " + path.substring(0, dot);
-            })
+        .map(path -> {
+          int dot = path.lastIndexOf('.');
+          return dot < 0
+              ? path + " at the top level"
+              : path.substring(dot + 1) + " under " + path.substring(0, dot);
+        })
         .collect(joining(", or ", "is misplaced or misspelled; write ", ""));
   }
 

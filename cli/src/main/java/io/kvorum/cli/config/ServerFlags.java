@@ -230,10 +230,9 @@ public final class ServerFlags {
       ListenUrl listener = settings.get(LISTEN_PEER_URLS).getFirst();
       Optional<String> host =
           listener.host().equals("0.0.0.0") ? defaultHost.get() : Optional.empty();
-      host.ifPresent(
-          it ->
-              notices.add(
-                  Notice.info("detected default host for advertise", Notice.field("host", it))));
+      host.ifPresent(it ->
+          notices.add(
+              Notice.info("detected default host for advertise", Notice.field("host", it))));
       settings.set(
           INITIAL_ADVERTISE_PEER_URLS.name(),
           host.map(it -> "http://" + it + ":" + listener.port())

@@ -67,11 +67,10 @@ final class CompletionCommand implements Runnable {
     }
     command
         .subcommands()
-        .forEach(
-            (name, subcommand) ->
-                printFish(
-                    out,
-                    subcommand.getCommandSpec(),
-                    condition + "; and __fish_seen_subcommand_from " + name));
+        .forEach((name, subcommand) ->
+            printFish(
+                out,
+                subcommand.getCommandSpec(),
+                condition + "; and __fish_seen_subcommand_from " + name));
   }
 }

@@ -41,20 +41,19 @@ final class GcWatchdog {
     Thread.ofPlatform()
         .name("gc-watchdog")
         .daemon()
-        .start(
-            () -> {
-              new GcWatchdog().awaitThrashing(nanoClock);
-              try {
-                log.atError()
-                    .addKeyValue("max-heap-bytes", Runtime.getRuntime().maxMemory())
-                    .addKeyValue("remedy", "increase the member's memory or reduce its load")
-                    .addKeyValue("status", FatalErrorHandler.EXIT_INTERNAL_ERROR)
-                    .log(
-                        "the heap is full and the JVM is thrashing in garbage collection; stopping member");
-              } finally {
-                halt.accept(FatalErrorHandler.EXIT_INTERNAL_ERROR);
-              }
-            });
+        .start(() -> {
+          new GcWatchdog().awaitThrashing(nanoClock);
+          try {
+            log.atError()
+                .addKeyValue("max-heap-bytes", Runtime.getRuntime().maxMemory())
+                .addKeyValue("remedy", "increase the member's memory or reduce its load")
+                .addKeyValue("status", FatalErrorHandler.EXIT_INTERNAL_ERROR)
+                .log(
+                    "the heap is full and the JVM is thrashing in garbage collection; stopping member");
+          } finally {
+            halt.accept(FatalErrorHandler.EXIT_INTERNAL_ERROR);
+          }
+        });
   }
 
   private void awaitThrashing(LongSupplier nanoClock) {

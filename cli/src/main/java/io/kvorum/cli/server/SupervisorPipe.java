@@ -30,12 +30,11 @@ public final class SupervisorPipe {
       Thread.ofPlatform()
           .name("supervisor-pipe")
           .daemon()
-          .start(
-              () -> {
-                awaitClose();
-                log.info("the cluster command is stopping; shutting down");
-                onClose.run();
-              });
+          .start(() -> {
+            awaitClose();
+            log.info("the cluster command is stopping; shutting down");
+            onClose.run();
+          });
     }
   }
 

@@ -232,12 +232,11 @@ public final class PromoteCommand implements Callable<Integer> {
       context.warn("discarding any changes that the source has accepted since it was drained");
       promoted = advance(attempt, Action.COMMIT_UNCONFIRMED, drainTimeout);
     }
-    return promoted.orElseThrow(
-        () ->
-            new CommandException(
-                "the commit is unconfirmed, so do not disarm the source's alarm. Run this command again"
-                    + " once the standby can reach the source"
-                    + IF_STOPPED));
+    return promoted.orElseThrow(() ->
+        new CommandException(
+            "the commit is unconfirmed, so do not disarm the source's alarm. Run this command again"
+                + " once the standby can reach the source"
+                + IF_STOPPED));
   }
 
   private static boolean isPromoting(StandbyStatus status) {

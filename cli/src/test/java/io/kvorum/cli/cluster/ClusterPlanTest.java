@@ -77,10 +77,9 @@ class ClusterPlanTest {
     assertThat(plan.flagsOf(plan.members().getFirst()))
         .filteredOn(flag -> !flag.matches("--(data-dir|log-format)=.*"))
         .isNotEmpty()
-        .allSatisfy(
-            flag ->
-                assertThatThrownBy(() -> parse("3 " + flag))
-                    .hasMessageStartingWith(flag.split("=", -1)[0] + " cannot be used here: "));
+        .allSatisfy(flag ->
+            assertThatThrownBy(() -> parse("3 " + flag))
+                .hasMessageStartingWith(flag.split("=", -1)[0] + " cannot be used here: "));
   }
 
   @ParameterizedTest

@@ -34,12 +34,11 @@ class ExistingClusterTest {
   /// Returns members with the IDs 1, 2, and so on.
   private static List<Member> members(int... peerPorts) {
     return IntStream.range(0, peerPorts.length)
-        .mapToObj(
-            i ->
-                Member.newBuilder()
-                    .setId(i + 1)
-                    .addPeerUrls("http://127.0.0.1:" + peerPorts[i])
-                    .build())
+        .mapToObj(i ->
+            Member.newBuilder()
+                .setId(i + 1)
+                .addPeerUrls("http://127.0.0.1:" + peerPorts[i])
+                .build())
         .toList();
   }
 

@@ -58,11 +58,10 @@ class MistakenSettingsTest {
 
   static List<String> protectingSettings() {
     return fileSettings().stream()
-        .filter(
-            name ->
-                name.endsWith("-dir")
-                    || setting(name).section().equals("Security")
-                    || Settings.isKvorumSpecific(setting(name)))
+        .filter(name ->
+            name.endsWith("-dir")
+                || setting(name).section().equals("Security")
+                || Settings.isKvorumSpecific(setting(name)))
         .filter(name -> !name.startsWith("kvorum-"))
         .toList();
   }

@@ -44,21 +44,21 @@ class CtlArgumentsTest {
       quoteCharacter = '`',
       textBlock =
           """
-      get a                                  | key: 'a'
-      get a c                                | key: 'a' range_end: 'c'
-      get --prefix ab                        | key: 'ab' range_end: 'ac'
-      get --prefix true                      | key: 'true' range_end: 'truf'
-      get a --prefix=false                   | key: 'a'
-      get --prefix ''                        | key: '\\0' range_end: '\\0'
-      get --from-key a                       | key: 'a' range_end: '\\0'
-      get --from-key ''                      | key: '\\0' range_end: '\\0'
-      get a "\\xff"                           | key: 'a' range_end: '\\xff'
-      get a --limit=3 --limit 5 --rev 17     | key: 'a' limit: 5 revision: 17
-      get a --sort-by=modify --order=DESCEND | key: 'a' sort_target: MOD sort_order: DESCEND
-      get a --consistency=s --keys-only      | key: 'a' serializable: true keys_only: true
-      get a --min-mod-rev=3 --max-mod-rev=8  | key: 'a' min_mod_revision: 3 max_mod_revision: 8
-      get a --dial-timeout=1s --debug        | key: 'a'
-      """)
+          get a                                  | key: 'a'
+          get a c                                | key: 'a' range_end: 'c'
+          get --prefix ab                        | key: 'ab' range_end: 'ac'
+          get --prefix true                      | key: 'true' range_end: 'truf'
+          get a --prefix=false                   | key: 'a'
+          get --prefix ''                        | key: '\\0' range_end: '\\0'
+          get --from-key a                       | key: 'a' range_end: '\\0'
+          get --from-key ''                      | key: '\\0' range_end: '\\0'
+          get a "\\xff"                           | key: 'a' range_end: '\\xff'
+          get a --limit=3 --limit 5 --rev 17     | key: 'a' limit: 5 revision: 17
+          get a --sort-by=modify --order=DESCEND | key: 'a' sort_target: MOD sort_order: DESCEND
+          get a --consistency=s --keys-only      | key: 'a' serializable: true keys_only: true
+          get a --min-mod-rev=3 --max-mod-rev=8  | key: 'a' min_mod_revision: 3 max_mod_revision: 8
+          get a --dial-timeout=1s --debug        | key: 'a'
+          """)
   void getArguments_parsed_buildTheRequest(String commandLine, String expected) {
     ctl.assertSends(commandLine, RangeRequest.newBuilder(), expected);
   }
@@ -69,15 +69,15 @@ class CtlArgumentsTest {
       quoteCharacter = '`',
       textBlock =
           """
-      put größe 🔑                  | key: 'größe' value: '🔑'
-      put a ''                      | key: 'a'
-      put a -5                      | key: 'a' value: '-5'
-      put -- -k --prev-kv           | key: '-k' value: '--prev-kv'
-      put @pom.xml ${user.home}     | key: '@pom.xml' value: '${user.home}'
-      put get del                   | key: 'get' value: 'del'
-      put a b --lease=ff --prev-kv  | key: 'a' value: 'b' lease: 255 prev_kv: true
-      put a --ignore-value          | key: 'a' ignore_value: true
-      """)
+          put größe 🔑                  | key: 'größe' value: '🔑'
+          put a ''                      | key: 'a'
+          put a -5                      | key: 'a' value: '-5'
+          put -- -k --prev-kv           | key: '-k' value: '--prev-kv'
+          put @pom.xml ${user.home}     | key: '@pom.xml' value: '${user.home}'
+          put get del                   | key: 'get' value: 'del'
+          put a b --lease=ff --prev-kv  | key: 'a' value: 'b' lease: 255 prev_kv: true
+          put a --ignore-value          | key: 'a' ignore_value: true
+          """)
   void putArguments_parsed_buildTheRequest(String commandLine, String expected) {
     ctl.assertSends(commandLine, PutRequest.newBuilder(), expected);
   }
@@ -123,12 +123,12 @@ class CtlArgumentsTest {
       quoteCharacter = '`',
       textBlock =
           """
-      read a               | permType: READ key: 'a'
-      READWRITE a c        | permType: READWRITE key: 'a' range_end: 'c'
-      write --prefix team/ | permType: WRITE key: 'team/' range_end: 'team0'
-      write '' --prefix    | permType: WRITE key: '\\0' range_end: '\\0'
-      read ''              | permType: READ key: '\\0'
-      """)
+          read a               | permType: READ key: 'a'
+          READWRITE a c        | permType: READWRITE key: 'a' range_end: 'c'
+          write --prefix team/ | permType: WRITE key: 'team/' range_end: 'team0'
+          write '' --prefix    | permType: WRITE key: '\\0' range_end: '\\0'
+          read ''              | permType: READ key: '\\0'
+          """)
   void permissionArguments_parsed_buildTheRequest(String arguments, String expected) {
     ctl.assertSends(
         "role grant-permission ops " + arguments,

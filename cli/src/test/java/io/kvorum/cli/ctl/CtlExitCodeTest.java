@@ -27,40 +27,40 @@ class CtlExitCodeTest {
       delimiter = '|',
       textBlock =
           """
-      1   | check perf
-      1   | make-mirror n2:2379
-      1   | downgrade cancel
-      1   | lease borrow
-      1   | get a --unlimited
-      1   | get a --limit
-      1   | get a --limit=many
-      1   | get a --command-timeout=5
-      4   | get a -w protobuf
-      4   | get a --order=up
-      4   | get a --min-mod-rev=3 --max-mod-rev=2
-      128 | get
-      128 | get a b c
-      128 | get a b --prefix
-      128 | get a --prefix --from-key
-      128 | get a --keys-only --count-only -w fields
-      128 | get a --count-only
-      128 | get a --print-value-only -w json
-      128 | get a --cacert=missing
-      128 | get a --cacert=
-      128 | get a --key=pom.xml
-      128 | put a
-      128 | put a b --ignore-value
-      128 | put a b --lease=xyz
-      128 | lease revoke xyz
-      128 | member add n2
-      128 | role grant-permission ops all a
-      128 | elect office
-      128 | watch
-      128 | watch a --
-      128 | watch a b --prefix
-      128 | snapshot save missing/backup.db --data-dir=
-      128 | console --listen=2379
-      """)
+          1   | check perf
+          1   | make-mirror n2:2379
+          1   | downgrade cancel
+          1   | lease borrow
+          1   | get a --unlimited
+          1   | get a --limit
+          1   | get a --limit=many
+          1   | get a --command-timeout=5
+          4   | get a -w protobuf
+          4   | get a --order=up
+          4   | get a --min-mod-rev=3 --max-mod-rev=2
+          128 | get
+          128 | get a b c
+          128 | get a b --prefix
+          128 | get a --prefix --from-key
+          128 | get a --keys-only --count-only -w fields
+          128 | get a --count-only
+          128 | get a --print-value-only -w json
+          128 | get a --cacert=missing
+          128 | get a --cacert=
+          128 | get a --key=pom.xml
+          128 | put a
+          128 | put a b --ignore-value
+          128 | put a b --lease=xyz
+          128 | lease revoke xyz
+          128 | member add n2
+          128 | role grant-permission ops all a
+          128 | elect office
+          128 | watch
+          128 | watch a --
+          128 | watch a b --prefix
+          128 | snapshot save missing/backup.db --data-dir=
+          128 | console --listen=2379
+          """)
   void invalidCommandLine_run_failsBeforeSendingAnything(int exitCode, String commandLine) {
     CtlFixture.CtlResult result = ctl.run(commandLine);
 
@@ -74,12 +74,12 @@ class CtlExitCodeTest {
       delimiter = '|',
       textBlock =
           """
-      user add alice s3cret               | too many arguments
-      get k --pasword=s3cret              | unknown option '--pasword'
-      get k --pasword s3cret              | unknown option '--pasword'
-      get k -ps3cret                      | unknown option '-p'
-      make-mirror --dest-user=root:s3cret | unknown command 'make-mirror'
-      """)
+          user add alice s3cret               | too many arguments
+          get k --pasword=s3cret              | unknown option '--pasword'
+          get k --pasword s3cret              | unknown option '--pasword'
+          get k -ps3cret                      | unknown option '-p'
+          make-mirror --dest-user=root:s3cret | unknown command 'make-mirror'
+          """)
   void unmatchedArguments_reported_omitValues(String commandLine, String message) {
     assertThat(ctl.run(commandLine).stderr())
         .startsWith("Error: " + message + "\n")
@@ -92,20 +92,20 @@ class CtlExitCodeTest {
       quoteCharacter = '"',
       textBlock =
           """
-      histroy /app/                | 'history'
-      hist                         | 'history'
-      gte k                        | 'get'
-      delete k                     | 'del'
-      member lsit                  | 'list'
-      user grantrole alice reader  | 'grant-role'
-      --endpoint a:1 get k         | '--endpoints'
-      get k --endpoint=a:1         | '--endpoints'
-      get --prefx                  | '--prefix'
-      get k -prefix                | '--prefix'
-      put k --leese=1              | '--lease'
-      undo k --dryrun              | '--dry-run'
-      member add n --peer-url=u    | '--peer-urls'
-      """)
+          histroy /app/                | 'history'
+          hist                         | 'history'
+          gte k                        | 'get'
+          delete k                     | 'del'
+          member lsit                  | 'list'
+          user grantrole alice reader  | 'grant-role'
+          --endpoint a:1 get k         | '--endpoints'
+          get k --endpoint=a:1         | '--endpoints'
+          get --prefx                  | '--prefix'
+          get k -prefix                | '--prefix'
+          put k --leese=1              | '--lease'
+          undo k --dryrun              | '--dry-run'
+          member add n --peer-url=u    | '--peer-urls'
+          """)
   void misspelledName_reported_suggestsTheRightOne(String commandLine, String suggestion) {
     assertThat(ctl.run(commandLine).stderr()).contains("\nDid you mean " + suggestion + "?\n");
     assertThat(ctl.server.authorities()).isEmpty();
@@ -116,15 +116,15 @@ class CtlExitCodeTest {
       delimiter = '|',
       textBlock =
           """
-      snapshot restore f --data-dir d | kvorum snapshot restore
-      snapshot status f               | kvorum snapshot status
-      restore k --to 3                | kvorum ctl rollback
-      rollback k --rev 3              | use --to
-      undo k --to 3                   | use --rev
-      --rev 2 get k                   | Put --rev after the name of the command
-      --keys lease timetolive 1       | Put --keys after the name of the command
-      help member lsit                | Did you mean 'list'?
-      """)
+          snapshot restore f --data-dir d | kvorum snapshot restore
+          snapshot status f               | kvorum snapshot status
+          restore k --to 3                | kvorum ctl rollback
+          rollback k --rev 3              | use --to
+          undo k --to 3                   | use --rev
+          --rev 2 get k                   | Put --rev after the name of the command
+          --keys lease timetolive 1       | Put --keys after the name of the command
+          help member lsit                | Did you mean 'list'?
+          """)
   void misplacedName_reported_saysWhereItBelongs(String commandLine, String hint) {
     assertThat(ctl.run(commandLine).stderr()).startsWith("Error: unknown ").contains(hint);
     assertThat(ctl.server.authorities()).isEmpty();

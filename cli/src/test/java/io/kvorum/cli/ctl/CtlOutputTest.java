@@ -113,9 +113,9 @@ class CtlOutputTest {
       delimiter = '|',
       textBlock =
           """
-      --keys  | lease 00000000000000ff granted with TTL(60s), remaining(42s), attached keys([])
-      -w json | {"revision":17,"id":255,"ttl":42,"granted-ttl":60,"keys":null}
-      """)
+          --keys  | lease 00000000000000ff granted with TTL(60s), remaining(42s), attached keys([])
+          -w json | {"revision":17,"id":255,"ttl":42,"granted-ttl":60,"keys":null}
+          """)
   void leaseWithoutKeys_printed_matchesEtcdctl(String option, String expected) {
     ctl.server.respond(
         LeaseGrpc.getLeaseTimeToLiveMethod(),

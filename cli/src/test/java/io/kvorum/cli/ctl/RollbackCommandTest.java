@@ -62,11 +62,10 @@ class RollbackCommandTest {
   }
 
   private void endWith(String lastResponse) {
-    onRun(
-        responses -> {
-          responses.onNext(response(lastResponse));
-          responses.onCompleted();
-        });
+    onRun(responses -> {
+      responses.onNext(response(lastResponse));
+      responses.onCompleted();
+    });
   }
 
   private List<RollbackRequest> runs() {
@@ -193,11 +192,10 @@ class RollbackCommandTest {
   @Test
   void runningRollback_memberFails_isNotRetriedAndSaysHowToResume() {
     ctl.server.respond(AuthGrpc.getAuthenticateMethod(), "token: 't'");
-    onRun(
-        responses -> {
-          responses.onNext(response("summary { restored: 128 } written_revisions: 25"));
-          responses.onError(Status.UNAVAILABLE.asException());
-        });
+    onRun(responses -> {
+      responses.onNext(response("summary { restored: 128 } written_revisions: 25"));
+      responses.onError(Status.UNAVAILABLE.asException());
+    });
 
     CtlResult result =
         ctl.run("--endpoints a:1,b:1 " + ROLLBACK + " --yes --include-leased --user ann:secret");

@@ -28,12 +28,12 @@ class TransactionCommandTest {
       quoteCharacter = '`',
       textBlock =
           """
-      ver("a") > "3"           | target: VERSION result: GREATER key: 'a' version: 3
-      create("a") = "0"        | target: CREATE result: EQUAL key: 'a' create_revision: 0
-      mod("a b") < "17"        | target: MOD result: LESS key: 'a b' mod_revision: 17
-      value("a)") != "x\\"\\xff" | target: VALUE result: NOT_EQUAL key: 'a)' value: 'x"\\xff'
-      lease("a") = "ff"        | target: LEASE result: EQUAL key: 'a' lease: 255
-      """)
+          ver("a") > "3"           | target: VERSION result: GREATER key: 'a' version: 3
+          create("a") = "0"        | target: CREATE result: EQUAL key: 'a' create_revision: 0
+          mod("a b") < "17"        | target: MOD result: LESS key: 'a b' mod_revision: 17
+          value("a)") != "x\\"\\xff" | target: VALUE result: NOT_EQUAL key: 'a)' value: 'x"\\xff'
+          lease("a") = "ff"        | target: LEASE result: EQUAL key: 'a' lease: 255
+          """)
   void comparison_parsed_isSent(String line, String expected) {
     ctl.withStdin(line + "\n\n\n\n")
         .assertSends("txn", TxnRequest.newBuilder(), "compare {" + expected + "}");
@@ -56,10 +56,10 @@ class TransactionCommandTest {
             "txn",
             TxnRequest.newBuilder(),
             """
-        success { request_put { key: 'a' value: 'one\\ttwo $1' prev_kv: true } }
-        success { request_range { key: 'b\\\\n' range_end: 'b\\\\o' } }
-        failure { request_delete_range { key: 'c' } }
-        """);
+            success { request_put { key: 'a' value: 'one\\ttwo $1' prev_kv: true } }
+            success { request_range { key: 'b\\\\n' range_end: 'b\\\\o' } }
+            failure { request_delete_range { key: 'c' } }
+            """);
   }
 
   @Test

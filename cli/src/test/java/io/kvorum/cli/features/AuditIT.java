@@ -452,11 +452,10 @@ class AuditIT {
   void missingDirectory_memberStarted_fails(@TempDir Path directory) {
     Path missing = directory.resolve("missing/audit.log");
 
-    assertThatThrownBy(
-            () ->
-                new RunningMember(
-                    directory,
-                    builder -> builder.features(Features.ALL).set("audit-log", missing.toString())))
+    assertThatThrownBy(() ->
+            new RunningMember(
+                directory,
+                builder -> builder.features(Features.ALL).set("audit-log", missing.toString())))
         .isInstanceOf(StartupException.class)
         .hasMessageContaining("cannot open the audit log");
   }

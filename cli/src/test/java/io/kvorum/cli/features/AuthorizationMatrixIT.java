@@ -431,10 +431,8 @@ class AuthorizationMatrixIT {
   private static String toJavaStatus(String reason) {
     return GO_STATUS_PREFIX
         .matcher(reason)
-        .replaceFirst(
-            found ->
-                found.group(1).replaceAll("(?<=[a-z])(?=[A-Z])", "_").toUpperCase(Locale.ROOT)
-                    + ": ");
+        .replaceFirst(found ->
+            found.group(1).replaceAll("(?<=[a-z])(?=[A-Z])", "_").toUpperCase(Locale.ROOT) + ": ");
   }
 
   /// Creates a JWT that stays valid when users or roles change.

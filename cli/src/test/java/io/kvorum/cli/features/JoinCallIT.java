@@ -38,13 +38,12 @@ class JoinCallIT {
       EmbeddedMember member = EmbeddedMember.in(directory, name);
       members.add(member);
       clients.add(RpcClient.of("http://127.0.0.1:" + member.clientPort()));
-      starts.add(
-          () ->
-              member
-                  .builder(members)
-                  .features(Features.ALL)
-                  .set("audit-log", directory.resolve(name + ".log").toString())
-                  .start());
+      starts.add(() ->
+          member
+              .builder(members)
+              .features(Features.ALL)
+              .set("audit-log", directory.resolve(name + ".log").toString())
+              .start());
     }
     try (var executor = Executors.newCachedThreadPool()) {
       for (var server : executor.invokeAll(starts)) {

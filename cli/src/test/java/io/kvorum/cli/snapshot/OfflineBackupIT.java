@@ -116,10 +116,8 @@ class OfflineBackupIT {
     }
     put(member(data).set("wal-dir", wal.toString()), "second");
     Path file = directory.resolve("backup.db");
-    assertThatThrownBy(
-            () ->
-                new OfflineBackup(data, Optional.of(old))
-                    .saveTo(file, LogOptions.defaults(() -> 0)))
+    assertThatThrownBy(() ->
+            new OfflineBackup(data, Optional.of(old)).saveTo(file, LogOptions.defaults(() -> 0)))
         .hasMessageContaining("--without-log");
 
     assertThat(snapshot("save", file, "--data-dir", data, "--wal-dir", old, "--without-log"))

@@ -105,14 +105,13 @@ final class AuthTokenManager {
         fetchToken(call.getCallOptions().getOption(CHANNEL));
       }
       var unused =
-          headers.whenComplete(
-              (token, failure) -> {
-                if (failure == null) {
-                  applier.apply(token);
-                } else {
-                  applier.fail(Status.fromThrowable(failure));
-                }
-              });
+          headers.whenComplete((token, failure) -> {
+            if (failure == null) {
+              applier.apply(token);
+            } else {
+              applier.fail(Status.fromThrowable(failure));
+            }
+          });
     }
 
     private void fetchToken(Channel channel) {
@@ -122,12 +121,11 @@ final class AuthTokenManager {
         CallOptions options =
             CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         // Detach from the triggering call, so that its cancellation does not propagate.
-        Context.ROOT.run(
-            () ->
-                ClientCalls.asyncUnaryCall(
-                    channel.newCall(AuthGrpc.getAuthenticateMethod(), options),
-                    password.request(),
-                    this));
+        Context.ROOT.run(() ->
+            ClientCalls.asyncUnaryCall(
+                channel.newCall(AuthGrpc.getAuthenticateMethod(), options),
+                password.request(),
+                this));
       }
     }
 

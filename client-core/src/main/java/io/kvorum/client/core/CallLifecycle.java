@@ -54,9 +54,8 @@ final class CallLifecycle<R> {
   /// @param number increases with each attempt. An attempt can fail, and its retry can start,
   ///   before it gets here
   void onAttemptStarted(int number, ClientCall<?, R> started) {
-    latestAttempt.updateAndGet(
-        latest ->
-            latest != null && latest.number() > number ? latest : new Attempt(number, started));
+    latestAttempt.updateAndGet(latest ->
+        latest != null && latest.number() > number ? latest : new Attempt(number, started));
     if (isAbandoned) {
       cancelAttempt();
     }

@@ -72,14 +72,13 @@ final class ClientThreads implements AutoCloseable {
     Promise<Boolean> termination = ImmediateEventExecutor.INSTANCE.newPromise();
     ThreadFactory notifying =
         loop ->
-            factory.newThread(
-                () -> {
-                  try {
-                    loop.run();
-                  } finally {
-                    termination.trySuccess(true);
-                  }
-                });
+            factory.newThread(() -> {
+              try {
+                loop.run();
+              } finally {
+                termination.trySuccess(true);
+              }
+            });
     return new SingleThreadIoEventLoop(null, notifying, NioIoHandler.newFactory()) {
       @Override
       public Future<?> terminationFuture() {

@@ -36,11 +36,10 @@ public final class Connectivity {
   /// Calls `listener` with the current state, and then with every change. The calls are serial, and
   /// can run on an I/O thread, so they must not block.
   public void addListener(Consumer<State> listener) {
-    syncContext.execute(
-        () -> {
-          listeners.add(listener);
-          listener.accept(published);
-        });
+    syncContext.execute(() -> {
+      listeners.add(listener);
+      listener.accept(published);
+    });
   }
 
   public void removeListener(Consumer<State> listener) {
@@ -49,13 +48,12 @@ public final class Connectivity {
 
   /// Notifies the listeners if the state has changed.
   void update() {
-    syncContext.execute(
-        () -> {
-          State next = state();
-          if (next != published) {
-            published = next;
-            listeners.forEach(listener -> listener.accept(next));
-          }
-        });
+    syncContext.execute(() -> {
+      State next = state();
+      if (next != published) {
+        published = next;
+        listeners.forEach(listener -> listener.accept(next));
+      }
+    });
   }
 }

@@ -73,11 +73,10 @@ final class EndpointResolver extends NameResolver {
     if (listener != null && !isResolving) {
       isResolving = true;
       Objects.requireNonNull(args.getOffloadExecutor())
-          .execute(
-              () -> {
-                StatusOr<List<EquivalentAddressGroup>> addresses = resolve();
-                args.getSynchronizationContext().execute(() -> publish(addresses));
-              });
+          .execute(() -> {
+            StatusOr<List<EquivalentAddressGroup>> addresses = resolve();
+            args.getSynchronizationContext().execute(() -> publish(addresses));
+          });
     }
   }
 

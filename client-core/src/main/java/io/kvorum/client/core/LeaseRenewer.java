@@ -37,32 +37,30 @@ final class LeaseRenewer {
   /// Starts renewing a lease whose TTL began at or after `startNanos`.
   KeepAlive start(long id, Duration ttl, long startNanos) {
     KeepAlive keepAlive = new KeepAlive(this, id, ttl, startNanos);
-    syncContext.execute(
-        () -> {
-          if (clientContext.endpointPool().isClosed()) {
-            keepAlive.markLost(CLOSED);
-            return;
-          }
-          KeepAlive previous = keepAlives.put(id, keepAlive);
-          if (previous != null) {
-            previous.stop();
-          }
-          if (stream.isOpen()) {
-            keepAlive.sendRequest(System.nanoTime());
-          } else {
-            keepAlive.onDisconnect(System.nanoTime());
-            stream.open();
-          }
-        });
+    syncContext.execute(() -> {
+      if (clientContext.endpointPool().isClosed()) {
+        keepAlive.markLost(CLOSED);
+        return;
+      }
+      KeepAlive previous = keepAlives.put(id, keepAlive);
+      if (previous != null) {
+        previous.stop();
+      }
+      if (stream.isOpen()) {
+        keepAlive.sendRequest(System.nanoTime());
+      } else {
+        keepAlive.onDisconnect(System.nanoTime());
+        stream.open();
+      }
+    });
     return keepAlive;
   }
 
   void close() {
-    syncContext.execute(
-        () -> {
-          List.copyOf(keepAlives.values()).forEach(keepAlive -> keepAlive.markLost(CLOSED));
-          stream.close();
-        });
+    syncContext.execute(() -> {
+      List.copyOf(keepAlives.values()).forEach(keepAlive -> keepAlive.markLost(CLOSED));
+      stream.close();
+    });
   }
 
   void runInSyncContext(Runnable task) {

@@ -50,11 +50,10 @@ final class MemberDiscovery implements Runnable {
         cluster
             .list()
             .thenCompose(this::update)
-            .exceptionally(
-                failure -> {
-                  log.log(Level.DEBUG, "failed to discover the members", failure);
-                  return null;
-                });
+            .exceptionally(failure -> {
+              log.log(Level.DEBUG, "failed to discover the members", failure);
+              return null;
+            });
   }
 
   private CompletableFuture<Void> update(MemberListResponse members) {

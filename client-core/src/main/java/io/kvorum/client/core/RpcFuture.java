@@ -26,16 +26,15 @@ public final class RpcFuture<T> extends CompletableFuture<T> {
     RpcFuture<T> result = new RpcFuture<>(() -> call.cancel(false));
     var unused =
         call.thenApply(mapper)
-            .whenComplete(
-                (value, failure) -> {
-                  if (failure != null) {
-                    if (!call.isCancelled()) {
-                      result.fail(failure);
-                    }
-                  } else if (!result.succeed(value)) {
-                    discard.accept(value);
-                  }
-                });
+            .whenComplete((value, failure) -> {
+              if (failure != null) {
+                if (!call.isCancelled()) {
+                  result.fail(failure);
+                }
+              } else if (!result.succeed(value)) {
+                discard.accept(value);
+              }
+            });
     return result;
   }
 

@@ -46,12 +46,11 @@ public record Txn(TxnRequest request) implements Op {
   /// Whether the response can contain key-values.
   boolean returnsKeyValues() {
     return Stream.concat(request.getSuccessList().stream(), request.getFailureList().stream())
-        .anyMatch(
-            op ->
-                op.hasRequestRange()
-                    || op.getRequestPut().getPrevKv()
-                    || op.getRequestDeleteRange().getPrevKv()
-                    || (op.hasRequestTxn() && new Txn(op.getRequestTxn()).returnsKeyValues()));
+        .anyMatch(op ->
+            op.hasRequestRange()
+                || op.getRequestPut().getPrevKv()
+                || op.getRequestDeleteRange().getPrevKv()
+                || (op.hasRequestTxn() && new Txn(op.getRequestTxn()).returnsKeyValues()));
   }
 
   @Override

@@ -69,19 +69,18 @@ public final class WatchClient {
     ClientWatcher watcher =
         new ClientWatcher(
             this, executor, tracksProgress ? spec.withProgressNotify() : spec, listener);
-    syncContext.execute(
-        () -> {
-          if (clientContext.endpointPool().isClosed()) {
-            watcher.fail(clientClosed());
-            return;
-          }
-          watchers.add(watcher);
-          if (stream.isOpen()) {
-            create(watcher);
-          } else {
-            stream.open();
-          }
-        });
+    syncContext.execute(() -> {
+      if (clientContext.endpointPool().isClosed()) {
+        watcher.fail(clientClosed());
+        return;
+      }
+      watchers.add(watcher);
+      if (stream.isOpen()) {
+        create(watcher);
+      } else {
+        stream.open();
+      }
+    });
     return watcher;
   }
 
@@ -92,11 +91,10 @@ public final class WatchClient {
   }
 
   void close() {
-    syncContext.execute(
-        () -> {
-          stream.close();
-          List.copyOf(watchers).forEach(watcher -> watcher.fail(clientClosed()));
-        });
+    syncContext.execute(() -> {
+      stream.close();
+      List.copyOf(watchers).forEach(watcher -> watcher.fail(clientClosed()));
+    });
   }
 
   private static RpcException clientClosed() {

@@ -109,13 +109,11 @@ class AbandonedCallIT {
             .retryPolicy(new RetryPolicy(backoff, backoff))
             .interceptor(network)
             .executor(Runnable::run)
-            .threadFactory(
-                task ->
-                    new Thread(
-                        () -> {
-                          mayRetry.join();
-                          task.run();
-                        }))
+            .threadFactory(task ->
+                new Thread(() -> {
+                  mayRetry.join();
+                  task.run();
+                }))
             .build()) {
       CompletableFuture<?> put = client.kv().put("k", "old");
       abandonment.action.accept(put);

@@ -554,18 +554,13 @@ class WatchIT {
 
     client
         .watch()
-        .runInSyncContext(
-            () -> {
-              watcher.onUnorderedProgress(
-                  response(-1, 50).getHeader(), TimeUnit.SECONDS.toNanos(1));
-              watcher.onUnorderedProgress(
-                  response(-1, 55).getHeader(), TimeUnit.SECONDS.toNanos(2));
-              watcher.onResponse(events(0, 7).build());
-              watcher.onUnorderedProgress(
-                  response(-1, 60).getHeader(), TimeUnit.SECONDS.toNanos(10));
-              watcher.onUnorderedProgress(
-                  response(-1, 70).getHeader(), TimeUnit.SECONDS.toNanos(20));
-            });
+        .runInSyncContext(() -> {
+          watcher.onUnorderedProgress(response(-1, 50).getHeader(), TimeUnit.SECONDS.toNanos(1));
+          watcher.onUnorderedProgress(response(-1, 55).getHeader(), TimeUnit.SECONDS.toNanos(2));
+          watcher.onResponse(events(0, 7).build());
+          watcher.onUnorderedProgress(response(-1, 60).getHeader(), TimeUnit.SECONDS.toNanos(10));
+          watcher.onUnorderedProgress(response(-1, 70).getHeader(), TimeUnit.SECONDS.toNanos(20));
+        });
 
     assertThat(listener.calls).containsExactly(List.of(7L), "progress 60");
   }

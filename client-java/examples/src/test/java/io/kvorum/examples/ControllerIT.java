@@ -49,21 +49,19 @@ class ControllerIT {
   }
 
   private Future<?> startController() {
-    return processes.submit(
-        () -> {
-          Controller.main(new String[] {endpoints});
-          return true;
-        });
+    return processes.submit(() -> {
+      Controller.main(new String[] {endpoints});
+      return true;
+    });
   }
 
   private void awaitStatuses(Map<String, String> expected) {
-    EVENTUALLY.untilAsserted(
-        () ->
-            assertThat(
-                    client.scanPrefix("apps/").stream()
-                        .filter(kv -> kv.key().endsWith("/status"))
-                        .collect(toMap(kv -> kv.key().split("/", -1)[1], KeyValue::value)))
-                .isEqualTo(expected));
+    EVENTUALLY.untilAsserted(() ->
+        assertThat(
+                client.scanPrefix("apps/").stream()
+                    .filter(kv -> kv.key().endsWith("/status"))
+                    .collect(toMap(kv -> kv.key().split("/", -1)[1], KeyValue::value)))
+            .isEqualTo(expected));
   }
 
   @Test

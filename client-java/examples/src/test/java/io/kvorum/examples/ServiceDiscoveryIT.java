@@ -75,23 +75,21 @@ class ServiceDiscoveryIT {
     int start = output.size();
     await()
         .atMost(TIMEOUT)
-        .untilAsserted(
-            () -> {
-              List<String> all = List.copyOf(output);
-              assertThat(all).hasSizeGreaterThanOrEqualTo(start + 4);
-              assertThat(Set.copyOf(all.subList(all.size() - 4, all.size()))).containsOnly(lines);
-            });
+        .untilAsserted(() -> {
+          List<String> all = List.copyOf(output);
+          assertThat(all).hasSizeGreaterThanOrEqualTo(start + 4);
+          assertThat(Set.copyOf(all.subList(all.size() - 4, all.size()))).containsOnly(lines);
+        });
   }
 
   private Future<?> start(TestCluster kvorum, Program program) {
-    return processes.submit(
-        () -> {
-          try (KvorumClient client =
-              KvorumClient.builder(kvorum.endpoints()).timeout(TIMEOUT).build()) {
-            program.run(client);
-          }
-          return null;
-        });
+    return processes.submit(() -> {
+      try (KvorumClient client =
+          KvorumClient.builder(kvorum.endpoints()).timeout(TIMEOUT).build()) {
+        program.run(client);
+      }
+      return null;
+    });
   }
 
   private interface Program {

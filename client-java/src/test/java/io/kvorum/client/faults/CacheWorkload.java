@@ -51,13 +51,12 @@ final class CacheWorkload implements Workload {
     int from = random.nextInt(KEYS);
     String deleted = PREFIX + from;
     String written = PREFIX + (from + random.nextInt(1, KEYS)) % KEYS;
-    client.transaction(
-        transaction -> {
-          transaction.delete(deleted);
-          transaction.put(written, id);
-          transaction.put("journal/" + id, String.join(" ", deleted, written, id));
-          return id;
-        });
+    client.transaction(transaction -> {
+      transaction.delete(deleted);
+      transaction.put(written, id);
+      transaction.put("journal/" + id, String.join(" ", deleted, written, id));
+      return id;
+    });
     acknowledged.incrementAndGet();
   }
 

@@ -30,12 +30,11 @@ final class RegistrationWorkload implements Workload {
             .until(() -> client.register(key, "0", Duration.ofSeconds(3)), result -> true);
     AtomicLong lastValue = new AtomicLong();
     registrations.add(new Registered(key, handle, lastValue));
-    return List.of(
-        random -> {
-          handle.update(Long.toString(lastValue.incrementAndGet()));
-          acknowledged.incrementAndGet();
-          Thread.sleep(random.nextInt(500));
-        });
+    return List.of(random -> {
+      handle.update(Long.toString(lastValue.incrementAndGet()));
+      acknowledged.incrementAndGet();
+      Thread.sleep(random.nextInt(500));
+    });
   }
 
   @Override

@@ -50,11 +50,8 @@ final class UpdateWorkload implements Workload {
   private static boolean appendIfUnchanged(KvorumClient client, String key, long id) {
     return client
         .get(key)
-        .map(
-            list ->
-                client
-                    .updateIfUnchanged(key, list.value() + " " + id, list.modRevision())
-                    .isPresent())
+        .map(list ->
+            client.updateIfUnchanged(key, list.value() + " " + id, list.modRevision()).isPresent())
         .orElseGet(() -> client.putIfAbsent(key, "" + id, Duration.ofDays(1)));
   }
 
@@ -70,15 +67,14 @@ final class UpdateWorkload implements Workload {
             .flatMap(list -> Arrays.stream(list.value().split(" ", -1)))
             .collect(groupingBy(Long::valueOf, counting()));
     Map<String, Integer> summary = new TreeMap<>();
-    outcomes.forEach(
-        (id, outcome) -> {
-          long count = occurrences.getOrDefault(id, 0L);
-          assertThat(count)
-              .as("occurrences of update %d, reported as %s", id, outcome)
-              .isBetween(
-                  outcome == Outcome.APPLIED ? 1L : 0L, outcome == Outcome.NOT_APPLIED ? 0L : 1L);
-          summary.merge(outcome + (count == 0 ? " and absent" : " and present"), 1, Integer::sum);
-        });
+    outcomes.forEach((id, outcome) -> {
+      long count = occurrences.getOrDefault(id, 0L);
+      assertThat(count)
+          .as("occurrences of update %d, reported as %s", id, outcome)
+          .isBetween(
+              outcome == Outcome.APPLIED ? 1L : 0L, outcome == Outcome.NOT_APPLIED ? 0L : 1L);
+      summary.merge(outcome + (count == 0 ? " and absent" : " and present"), 1, Integer::sum);
+    });
     return "updates: " + summary;
   }
 }

@@ -31,11 +31,10 @@ public interface FuzzTarget extends AutoCloseable {
     try (FuzzTarget target = this) {
       for (Map.Entry<String, byte[]> input : Corpus.of(target).entrySet()) {
         FutureTask<Object> replay =
-            new FutureTask<>(
-                () -> {
-                  target.fuzz(input.getValue());
-                  return input;
-                });
+            new FutureTask<>(() -> {
+              target.fuzz(input.getValue());
+              return input;
+            });
         Thread.ofPlatform().daemon().stackSize(STACK_BYTES).start(replay);
         try {
           replay.get();

@@ -129,10 +129,9 @@ record ClusterSteps(Chain chain) {
     Node joined = chain.startKvorum(member);
     var list = MemberListRequest.newBuilder().setLinearizable(true).build();
     Polling.await("the new member's promotion")
-        .until(
-            () ->
-                chain.node.client().cluster().memberList(list).getMembersList().stream()
-                    .noneMatch(it -> it.getIsLearner()));
+        .until(() ->
+            chain.node.client().cluster().memberList(list).getMembersList().stream()
+                .noneMatch(it -> it.getIsLearner()));
     awaitConfirmed(joined);
     return joined;
   }
@@ -142,12 +141,11 @@ record ClusterSteps(Chain chain) {
   private static void awaitConfirmed(Node node) {
     URI metrics = URI.create(node.member().clientUrl() + "/metrics");
     Polling.await("the confirmation of " + node.member().name())
-        .until(
-            () -> {
-              try (InputStream text = metrics.toURL().openStream()) {
-                return IS_CONFIRMED.matcher(new String(text.readAllBytes(), UTF_8)).find();
-              }
-            });
+        .until(() -> {
+          try (InputStream text = metrics.toURL().openStream()) {
+            return IS_CONFIRMED.matcher(new String(text.readAllBytes(), UTF_8)).find();
+          }
+        });
   }
 
   /// Removes the other members, so that later steps depend on the survivor's files alone.

@@ -59,13 +59,12 @@ record ModelComparison(StoreClient client) {
     assertThat(isAuthEnabled()).as("whether auth is enabled").isEqualTo(model.isAuthEnabled);
     assertThat(roles()).as("the roles").isEqualTo(model.roles);
     assertThat(userNames()).containsExactlyInAnyOrderElementsOf(model.users.keySet());
-    model.users.forEach(
-        (name, user) -> {
-          assertThat(rolesOf(name)).as("the roles of %s", name).isEqualTo(user.roles());
-          if (model.isAuthEnabled) {
-            assertThat(client.authenticate(name, user.password())).isNotEmpty();
-          }
-        });
+    model.users.forEach((name, user) -> {
+      assertThat(rolesOf(name)).as("the roles of %s", name).isEqualTo(user.roles());
+      if (model.isAuthEnabled) {
+        assertThat(client.authenticate(name, user.password())).isNotEmpty();
+      }
+    });
   }
 
   /// Returns a model of the store as it is. All of its users must have root's password.

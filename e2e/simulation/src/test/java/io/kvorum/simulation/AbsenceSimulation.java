@@ -194,9 +194,8 @@ final class AbsenceSimulation {
             .build();
     Optional<Long> count =
         client.call(KVGrpc.getRangeMethod(), request).response().map(RangeResponse::getCount);
-    count.ifPresent(
-        keys ->
-            STRICT_SERIALIZABILITY.check(keys == writes, "%s of %s keys are left", keys, writes));
+    count.ifPresent(keys ->
+        STRICT_SERIALIZABILITY.check(keys == writes, "%s of %s keys are left", keys, writes));
     return count.isPresent();
   }
 

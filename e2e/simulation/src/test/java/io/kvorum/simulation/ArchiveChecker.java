@@ -42,9 +42,8 @@ final class ArchiveChecker {
 
   /// Adds what a cluster has served to the model.
   void onServed(NavigableMap<Long, String> keys) {
-    keys.forEach(
-        (revision, key) ->
-            historyByLastKey.computeIfAbsent(key, _ -> keys.headMap(revision, true)));
+    keys.forEach((revision, key) ->
+        historyByLastKey.computeIfAbsent(key, _ -> keys.headMap(revision, true)));
   }
 
   /// Restores a random revision or time of a random timeline, which either fails or is right.

@@ -92,13 +92,12 @@ final class ArchiveSimulation {
   }
 
   private static void repeat(Platform where, long pauseMillis, Step step) {
-    where.fork(
-        () -> {
-          while (true) {
-            where.sleep(pauseMillis);
-            unchecked(step);
-          }
-        });
+    where.fork(() -> {
+      while (true) {
+        where.sleep(pauseMillis);
+        unchecked(step);
+      }
+    });
   }
 
   void run() {

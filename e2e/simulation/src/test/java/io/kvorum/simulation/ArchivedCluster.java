@@ -46,12 +46,10 @@ final class ArchivedCluster {
     this.servers =
         platform.addMachines("n", size).stream().map(it -> new Server(platform, it)).toList();
     platform.nodes().forEach(node -> node.setArchives(archive));
-    servers.forEach(
-        server ->
-            settings.put(
-                server,
-                new TreeMap<>(
-                    Map.of("initial-cluster", initialCluster(), "force-bootstrap", "true"))));
+    servers.forEach(server ->
+        settings.put(
+            server,
+            new TreeMap<>(Map.of("initial-cluster", initialCluster(), "force-bootstrap", "true"))));
   }
 
   SimulatedPlatform platform() {
@@ -123,16 +121,15 @@ final class ArchivedCluster {
   private Optional<NavigableMap<Long, String>> read(Server server) {
     return server
         .call(client -> client.kv().get(Get.prefix("w")))
-        .map(
-            response -> {
-              NavigableMap<Long, String> keys = new TreeMap<>();
-              response
-                  .getKvsList()
-                  .forEach(kv -> keys.put(kv.getModRevision(), kv.getKey().toStringUtf8()));
-              checker.onServed(keys);
-              keyCountByMillis.put(platform.nowMillis(), keys.size());
-              return keys;
-            });
+        .map(response -> {
+          NavigableMap<Long, String> keys = new TreeMap<>();
+          response
+              .getKvsList()
+              .forEach(kv -> keys.put(kv.getModRevision(), kv.getKey().toStringUtf8()));
+          checker.onServed(keys);
+          keyCountByMillis.put(platform.nowMillis(), keys.size());
+          return keys;
+        });
   }
 
   /// Fails once `doctor` has been green and wrong for longer than a writer needs to notice.

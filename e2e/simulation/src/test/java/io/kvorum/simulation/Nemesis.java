@@ -207,13 +207,12 @@ final class Nemesis {
   private void transferLeadership(Node target) {
     target
         .status()
-        .ifPresent(
-            status -> {
-              MoveLeaderRequest request =
-                  MoveLeaderRequest.newBuilder().setTargetID(status.self().value()).build();
-              for (SimulatedHost member : cluster.memberHosts()) {
-                client.call(member, MaintenanceGrpc.getMoveLeaderMethod(), request);
-              }
-            });
+        .ifPresent(status -> {
+          MoveLeaderRequest request =
+              MoveLeaderRequest.newBuilder().setTargetID(status.self().value()).build();
+          for (SimulatedHost member : cluster.memberHosts()) {
+            client.call(member, MaintenanceGrpc.getMoveLeaderMethod(), request);
+          }
+        });
   }
 }

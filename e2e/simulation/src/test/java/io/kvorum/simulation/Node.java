@@ -202,16 +202,13 @@ final class Node {
   void holdGracefully() {
     holds++;
     process()
-        .ifPresent(
-            running -> {
-              server.ifPresent(
-                  serving -> {
-                    Thread stop = running.start("signal", () -> close(running, serving));
-                    var _ =
-                        scheduler.await(MAX_STOP_TIME, () -> !stop.isAlive() || !running.isAlive());
-                  });
-              running.kill();
-            });
+        .ifPresent(running -> {
+          server.ifPresent(serving -> {
+            Thread stop = running.start("signal", () -> close(running, serving));
+            var _ = scheduler.await(MAX_STOP_TIME, () -> !stop.isAlive() || !running.isAlive());
+          });
+          running.kill();
+        });
   }
 
   private void close(SimulatedProcess self, KvorumServer serving) {

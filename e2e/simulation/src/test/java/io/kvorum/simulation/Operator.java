@@ -215,10 +215,8 @@ final class Operator {
 
   /// Keeps a member that has applied everything that any has, and lets the others join it anew.
   private void forceNewCluster() {
-    waitUntil(
-        () ->
-            cluster.nodes().stream()
-                .anyMatch(node -> appliedIndex(node) >= history.appliedIndex()));
+    waitUntil(() ->
+        cluster.nodes().stream().anyMatch(node -> appliedIndex(node) >= history.appliedIndex()));
     Node survivor = Collections.max(cluster.nodes(), comparingLong(Operator::appliedIndex));
     List<Node> others = cluster.nodes().stream().filter(node -> !node.equals(survivor)).toList();
     cluster.nodes().forEach(Node::hold);
@@ -255,11 +253,10 @@ final class Operator {
     SimulatedDisk copy = victim.host().disk().copy();
     scheduler.sleepMillis(100, 10_000);
     victim.hold();
-    waitUntil(
-        () ->
-            cluster.nodes().stream()
-                .filter(node -> !node.equals(victim))
-                .allMatch(node -> SimulatedCluster.listMembers(client, node.host()).isPresent()));
+    waitUntil(() ->
+        cluster.nodes().stream()
+            .filter(node -> !node.equals(victim))
+            .allMatch(node -> SimulatedCluster.listMembers(client, node.host()).isPresent()));
     victim.host().mount(copy);
     victim.release();
   }

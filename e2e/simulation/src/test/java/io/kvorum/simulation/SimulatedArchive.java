@@ -106,13 +106,12 @@ final class SimulatedArchive implements ArchiveProvider, ArchiveReader.Listener 
     return new ArchiveReader(
         files,
         new NoCompression(),
-        Optional.of(
-            in -> {
-              if (identities.indexOf(in.read()) < 0) {
-                throw new IOException("it is for another recipient");
-              }
-              return in;
-            }));
+        Optional.of(in -> {
+          if (identities.indexOf(in.read()) < 0) {
+            throw new IOException("it is for another recipient");
+          }
+          return in;
+        }));
   }
 
   /// Restores a point, and returns the keys by revision.

@@ -162,13 +162,12 @@ final class SimulatedCluster {
   boolean isWhole(Client client) {
     List<String> names = nodes.stream().map(Node::toString).sorted().toList();
     return nodes().stream()
-        .allMatch(
-            node ->
-                node.status().isPresent()
-                    && listMembers(client, node.host())
-                        .filter(members -> members.stream().noneMatch(Member::getIsLearner))
-                        .map(members -> members.stream().map(Member::getName).sorted().toList())
-                        .equals(Optional.of(names)));
+        .allMatch(node ->
+            node.status().isPresent()
+                && listMembers(client, node.host())
+                    .filter(members -> members.stream().noneMatch(Member::getIsLearner))
+                    .map(members -> members.stream().map(Member::getName).sorted().toList())
+                    .equals(Optional.of(names)));
   }
 
   static Optional<List<Member>> listMembers(Client client, SimulatedHost member) {

@@ -185,11 +185,10 @@ public final class Cluster implements AutoCloseable {
     MoveLeaderRequest request = MoveLeaderRequest.newBuilder().setTargetID(target.id()).build();
     await(target.name() + " to become the leader")
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-        .until(
-            () -> {
-              var _ = leader().maintenance().moveLeader(request);
-              return target.isLeader();
-            });
+        .until(() -> {
+          var _ = leader().maintenance().moveLeader(request);
+          return target.isLeader();
+        });
   }
 
   /// Adds a voting member and configures it to join, but does not start it.

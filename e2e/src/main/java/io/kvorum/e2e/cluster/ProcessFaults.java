@@ -27,9 +27,8 @@ public record ProcessFaults(SyncFaults syncs, PowerFailure power, ClockFaults cl
     // Libraries that intercept the same function are chained in LD_PRELOAD order.
     for (Map<String, String> variables :
         List.of(power.environment(), syncs.environment(), clock.environment())) {
-      variables.forEach(
-          (name, value) ->
-              environment.merge(name, value, (previous, next) -> previous + ":" + next));
+      variables.forEach((name, value) ->
+          environment.merge(name, value, (previous, next) -> previous + ":" + next));
     }
     return environment;
   }

@@ -26,11 +26,10 @@ public final class Link {
 
   /// Removes the block and the delay, and delivers any buffered data.
   public void heal() {
-    update(
-        () -> {
-          isBlocked = false;
-          delayNanos = 0;
-        });
+    update(() -> {
+      isBlocked = false;
+      delayNanos = 0;
+    });
   }
 
   private void update(Runnable action) {

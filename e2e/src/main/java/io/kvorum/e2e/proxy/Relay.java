@@ -53,22 +53,21 @@ public final class Relay {
   public void connect(Socket client) {
     Thread.ofVirtual()
         .name("proxy-connection")
-        .start(
-            () -> {
-              Socket server = new Socket();
-              try {
-                sockets.add(client);
-                server.connect(target);
-                sockets.add(server);
-                pump(client, server, forward);
-                pump(server, client, backward);
-                if (isClosed) {
-                  reset();
-                }
-              } catch (IOException _) {
-                abortBoth(client, server);
-              }
-            });
+        .start(() -> {
+          Socket server = new Socket();
+          try {
+            sockets.add(client);
+            server.connect(target);
+            sockets.add(server);
+            pump(client, server, forward);
+            pump(server, client, backward);
+            if (isClosed) {
+              reset();
+            }
+          } catch (IOException _) {
+            abortBoth(client, server);
+          }
+        });
   }
 
   private void pump(Socket from, Socket to, Link link) {

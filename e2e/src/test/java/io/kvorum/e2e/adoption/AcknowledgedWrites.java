@@ -200,15 +200,13 @@ final class AcknowledgedWrites {
             .getKvsList();
     Map<ByteString, KeyValue> found = new HashMap<>();
     all.forEach(kv -> found.put(kv.getKey(), kv));
-    revisionByKey.forEach(
-        (key, revision) -> {
-          KeyValue actual = found.getOrDefault(key, KeyValue.getDefaultInstance());
-          assertThat(actual.getModRevision()).as(key::toStringUtf8).isEqualTo(revision);
-          assertThat(actual.getValue()).isEqualTo(key);
-        });
-    isLeaseAlive.forEach(
-        (id, isAlive) ->
-            assertThat(found.containsKey(leasedKey(id))).as("lease %d", id).isEqualTo(isAlive));
+    revisionByKey.forEach((key, revision) -> {
+      KeyValue actual = found.getOrDefault(key, KeyValue.getDefaultInstance());
+      assertThat(actual.getModRevision()).as(key::toStringUtf8).isEqualTo(revision);
+      assertThat(actual.getValue()).isEqualTo(key);
+    });
+    isLeaseAlive.forEach((id, isAlive) ->
+        assertThat(found.containsKey(leasedKey(id))).as("lease %d", id).isEqualTo(isAlive));
     verifyRecent(channel);
     var auth = AuthGrpc.newBlockingStub(channel);
     assertThat(Set.copyOf(auth.roleList(AuthRoleListRequest.getDefaultInstance()).getRolesList()))

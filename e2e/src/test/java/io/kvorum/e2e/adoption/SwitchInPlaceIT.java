@@ -451,10 +451,8 @@ class SwitchInPlaceIT {
     Path member = node.data().resolve("member");
     Polling.await("the switch has reached " + step)
         .pollInterval(Duration.ofMillis(1))
-        .until(
-            () ->
-                Files.exists(member.resolve(step))
-                    || Files.exists(member.resolve("etcd-original")));
+        .until(() ->
+            Files.exists(member.resolve(step)) || Files.exists(member.resolve("etcd-original")));
     node.process().kill();
     node.start(KVORUM);
   }

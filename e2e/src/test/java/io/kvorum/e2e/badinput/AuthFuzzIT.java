@@ -303,12 +303,11 @@ class AuthFuzzIT {
           Stream.concat(SECRETS.stream(), Stream.of(rootToken, unprivilegedToken)).toList();
       try (Stream<String> lines = Files.lines(server.logFile())) {
         assertThat(
-                lines.filter(
-                    line ->
-                        !line.startsWith("{")
-                            || !line.endsWith("}")
-                            || line.startsWith("{\"level\":\"error\"")
-                            || secrets.stream().anyMatch(line::contains)))
+                lines.filter(line ->
+                    !line.startsWith("{")
+                        || !line.endsWith("}")
+                        || line.startsWith("{\"level\":\"error\"")
+                        || secrets.stream().anyMatch(line::contains)))
             .as("seed %d", SEED)
             .isEmpty();
       }

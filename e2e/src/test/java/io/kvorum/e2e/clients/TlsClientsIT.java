@@ -146,11 +146,10 @@ class TlsClientsIT {
     try (io.etcd.jetcd.Client client =
         io.etcd.jetcd.Client.builder()
             .endpoints(url)
-            .sslContext(
-                context ->
-                    context
-                        .trustManager(user.trustedCas().toFile())
-                        .keyManager(user.certificate().toFile(), user.key().toFile()))
+            .sslContext(context ->
+                context
+                    .trustManager(user.trustedCas().toFile())
+                    .keyManager(user.certificate().toFile(), user.key().toFile()))
             .build()) {
       client.getKVClient().put(key, key).get();
 

@@ -98,11 +98,10 @@ class ClusterAuthIT {
 
   private ClusterMember leader() {
     return cluster.members().stream()
-        .filter(
-            member -> {
-              StatusResponse status = status(member);
-              return status.getLeader() == status.getHeader().getMemberId();
-            })
+        .filter(member -> {
+          StatusResponse status = status(member);
+          return status.getLeader() == status.getHeader().getMemberId();
+        })
         .findFirst()
         .orElseThrow();
   }

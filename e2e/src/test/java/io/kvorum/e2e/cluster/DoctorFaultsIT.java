@@ -37,11 +37,10 @@ class DoctorFaultsIT {
 
   private static void writeUntilFound(ClusterMember leader, ClusterMember observer, String text) {
     await(text)
-        .untilAsserted(
-            () -> {
-              var _ = leader.kv().put(PUT);
-              assertThat(messages(observer)).anyMatch(message -> message.startsWith(text));
-            });
+        .untilAsserted(() -> {
+          var _ = leader.kv().put(PUT);
+          assertThat(messages(observer)).anyMatch(message -> message.startsWith(text));
+        });
   }
 
   @Test
@@ -68,11 +67,10 @@ class DoctorFaultsIT {
       learner.resume();
       syncs.heal();
       await("recovery")
-          .untilAsserted(
-              () -> {
-                var _ = leader.kv().put(PUT);
-                assertThat(doctor(learner).getVerdict()).startsWith("The cluster is healthy.");
-              });
+          .untilAsserted(() -> {
+            var _ = leader.kv().put(PUT);
+            assertThat(doctor(learner).getVerdict()).startsWith("The cluster is healthy.");
+          });
     }
   }
 }

@@ -49,11 +49,10 @@ class LeaderPriorityIT {
       first.awaitHealthy();
       await("a transfer").until(() -> first.process().metric(TRANSFERS) == 1);
       await("doctor reports it")
-          .untilAsserted(
-              () ->
-                  assertThat(findings(preferred))
-                      .anyMatch(it -> it.startsWith("n1 leads with the highest priority"))
-                      .anyMatch(it -> it.contains("to n1, which has a higher priority")));
+          .untilAsserted(() ->
+              assertThat(findings(preferred))
+                  .anyMatch(it -> it.startsWith("n1 leads with the highest priority"))
+                  .anyMatch(it -> it.contains("to n1, which has a higher priority")));
       forEachRoute(ARBITER, cluster.network()::block);
       var _ = preferred.kv().put(PUT);
     }
@@ -202,11 +201,10 @@ class LeaderPriorityIT {
 
     private void poll(BooleanSupplier condition) {
       await("progress on " + member.name())
-          .until(
-              () -> {
-                KVGrpc.newStub(member.channel()).put(PUT, this);
-                return condition.getAsBoolean();
-              });
+          .until(() -> {
+            KVGrpc.newStub(member.channel()).put(PUT, this);
+            return condition.getAsBoolean();
+          });
     }
 
     private synchronized long successes() {

@@ -256,13 +256,12 @@ class NearlyFullDiskIT {
       List<Path> bases = bases(archive);
 
       await("the archive lacks room")
-          .until(
-              () -> {
-                disk(member).fillUntilFree(190);
-                assertThat(tryPut(member, "small", ByteString.EMPTY)).isTrue();
-                return messages(doctor(member)).stream()
-                    .anyMatch(it -> it.contains("more bytes for a backup"));
-              });
+          .until(() -> {
+            disk(member).fillUntilFree(190);
+            assertThat(tryPut(member, "small", ByteString.EMPTY)).isTrue();
+            return messages(doctor(member)).stream()
+                .anyMatch(it -> it.contains("more bytes for a backup"));
+          });
       assertThat(bases).hasSizeGreaterThan(1).allMatch(Files::exists);
 
       disk(member).freeSpace();
@@ -280,10 +279,9 @@ class NearlyFullDiskIT {
     assertThat(tryPut(member, "small", ByteString.EMPTY)).isTrue();
     long startNanos = System.nanoTime();
     await("the archive has the put")
-        .until(
-            () ->
-                (System.nanoTime() - startNanos) / 1e9
-                    > member.process().metric("kvorum_archive_age_seconds"));
+        .until(() ->
+            (System.nanoTime() - startNanos) / 1e9
+                > member.process().metric("kvorum_archive_age_seconds"));
   }
 
   private static Tmpfs disk(ClusterMember member) {

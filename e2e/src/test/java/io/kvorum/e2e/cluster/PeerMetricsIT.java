@@ -46,12 +46,11 @@ class PeerMetricsIT {
   private static void awaitPositive(TestMember member, String series) {
     String prefix = "etcd_network_" + series + " ";
     await(series)
-        .until(
-            () ->
-                scrape(member)
-                    .lines()
-                    .filter(line -> line.startsWith(prefix))
-                    .anyMatch(line -> Double.parseDouble(line.substring(prefix.length())) > 0));
+        .until(() ->
+            scrape(member)
+                .lines()
+                .filter(line -> line.startsWith(prefix))
+                .anyMatch(line -> Double.parseDouble(line.substring(prefix.length())) > 0));
   }
 
   private static String scrape(TestMember member) throws IOException {

@@ -308,11 +308,10 @@ class SelfReplacementIT {
   private void awaitPromoted(ClusterMember member, long oldId) throws IOException {
     member.awaitHealthy();
     await("three voters")
-        .untilAsserted(
-            () ->
-                assertThat(members())
-                    .hasSize(3)
-                    .noneMatch(each -> each.getIsLearner() || each.getID() == oldId));
+        .untilAsserted(() ->
+            assertThat(members())
+                .hasSize(3)
+                .noneMatch(each -> each.getIsLearner() || each.getID() == oldId));
     assertThat(client.kv().get("key").join().getCount()).isEqualTo(1);
   }
 

@@ -90,10 +90,9 @@ final class ShortLivedClients implements AutoCloseable {
   void switchCredentials(ChannelCredentials next) {
     credentials = next;
     await("all clients to use the new credentials")
-        .until(
-            () ->
-                !failures.isEmpty()
-                    || Collections.frequency(lastUsed.values(), next) == threads.size());
+        .until(() ->
+            !failures.isEmpty()
+                || Collections.frequency(lastUsed.values(), next) == threads.size());
     assertThat(failures).isEmpty();
   }
 

@@ -160,10 +160,9 @@ final class SteadyLoad implements AutoCloseable {
             LongStream.range(firstRevision, firstRevision + written.size()).boxed().toList());
     assertThat(acknowledged).hasSize(written.size());
     assertThat(written)
-        .allSatisfy(
-            pair ->
-                assertThat(acknowledged.get(pair.getKey().toStringUtf8()))
-                    .isEqualTo(pair.getModRevision()));
+        .allSatisfy(pair ->
+            assertThat(acknowledged.get(pair.getKey().toStringUtf8()))
+                .isEqualTo(pair.getModRevision()));
     awaitEvents(written.size());
     assertThat(List.copyOf(seen)).isEqualTo(written);
     awaitRenewalAfter(renewals);

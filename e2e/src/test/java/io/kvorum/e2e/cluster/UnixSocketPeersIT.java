@@ -50,9 +50,8 @@ class UnixSocketPeersIT {
   private static void awaitValue(ClusterMember learner, String value) {
     RangeRequest read = RangeRequest.newBuilder().setKey(KEY).setSerializable(true).build();
     await("the learner to have " + value)
-        .until(
-            () ->
-                learner.kv().range(read).getKvsList().stream()
-                    .anyMatch(kv -> kv.getValue().toStringUtf8().equals(value)));
+        .until(() ->
+            learner.kv().range(read).getKvsList().stream()
+                .anyMatch(kv -> kv.getValue().toStringUtf8().equals(value)));
   }
 }

@@ -113,9 +113,8 @@ class UnknownCandidateIT {
 
       await("a finding about the wiped member")
           .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
-          .untilAsserted(
-              () ->
-                  assertThat(findings(lagging)).anyMatch(it -> it.contains("may have been wiped")));
+          .untilAsserted(() ->
+              assertThat(findings(lagging)).anyMatch(it -> it.contains("may have been wiped")));
       await("that nobody is elected").during(TWO_ELECTIONS).until(() -> !hasLeader(lagging));
       holder.start();
       lagging.awaitHealthy();

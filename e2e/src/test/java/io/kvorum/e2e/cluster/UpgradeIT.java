@@ -117,11 +117,10 @@ class UpgradeIT {
 
       await("/readyz and doctor to name the versions")
           .ignoreExceptions()
-          .untilAsserted(
-              () -> {
-                assertNamesVersionsAndRemedy(first.process().get("/readyz"));
-                assertNamesVersionsAndRemedy(doctor(first).toString());
-              });
+          .untilAsserted(() -> {
+            assertNamesVersionsAndRemedy(first.process().get("/readyz"));
+            assertNamesVersionsAndRemedy(doctor(first).toString());
+          });
       put(cluster.member(1), "meanwhile");
 
       cluster.stop();

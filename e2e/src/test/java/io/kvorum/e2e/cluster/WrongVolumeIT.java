@@ -89,12 +89,10 @@ class WrongVolumeIT {
 
       await("that none bootstraps")
           .during(Duration.ofSeconds(6))
-          .until(
-              () ->
-                  cluster.members().stream()
-                      .noneMatch(
-                          member ->
-                              Files.exists(member.dataDirectory().resolve("member/identity"))));
+          .until(() ->
+              cluster.members().stream()
+                  .noneMatch(
+                      member -> Files.exists(member.dataDirectory().resolve("member/identity"))));
       Files.delete(record);
       assertKeys(cluster, 0);
       assertThat(record).exists();

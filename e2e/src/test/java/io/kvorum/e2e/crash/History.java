@@ -64,23 +64,21 @@ final class History {
       Channel channel, Map<Long, List<WriteJournal.Change>> history) {
     KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
     List<String> mismatches = new ArrayList<>();
-    history.forEach(
-        (revision, changes) -> {
-          for (WriteJournal.Change change : changes) {
-            var found =
-                kv.range(
-                    RangeRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(change.key()))
-                        .setRevision(revision)
-                        .setSerializable(true)
-                        .build());
-            String value =
-                found.getKvsCount() == 0 ? "" : Values.labelOf(found.getKvs(0).getValue());
-            if (!value.equals(change.value())) {
-              mismatches.add("at revision %d: %s is %s".formatted(revision, change, value));
-            }
-          }
-        });
+    history.forEach((revision, changes) -> {
+      for (WriteJournal.Change change : changes) {
+        var found =
+            kv.range(
+                RangeRequest.newBuilder()
+                    .setKey(ByteString.copyFromUtf8(change.key()))
+                    .setRevision(revision)
+                    .setSerializable(true)
+                    .build());
+        String value = found.getKvsCount() == 0 ? "" : Values.labelOf(found.getKvs(0).getValue());
+        if (!value.equals(change.value())) {
+          mismatches.add("at revision %d: %s is %s".formatted(revision, change, value));
+        }
+      }
+    });
     return mismatches;
   }
 

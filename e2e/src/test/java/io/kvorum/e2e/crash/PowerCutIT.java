@@ -268,11 +268,10 @@ class PowerCutIT {
     Set<List<File>> listings = new HashSet<>();
     await("files to change")
         .pollInterval(Duration.ofMillis(1))
-        .until(
-            () -> {
-              listings.add(files(root.toFile()).toList());
-              return listings.size() > changes || isDone.call();
-            });
+        .until(() -> {
+          listings.add(files(root.toFile()).toList());
+          return listings.size() > changes || isDone.call();
+        });
   }
 
   /// Unlike [Files#walk], this tolerates files that are deleted meanwhile.

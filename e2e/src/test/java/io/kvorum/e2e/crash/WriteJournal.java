@@ -61,9 +61,8 @@ final class WriteJournal {
   Map<String, String> stateAt(long revision) {
     Map<String, String> state = new TreeMap<>();
     for (List<Change> changes : byRevision.headMap(revision, true).values()) {
-      changes.forEach(
-          change ->
-              state.compute(change.key(), (_, _) -> change.isDelete() ? null : change.value()));
+      changes.forEach(change ->
+          state.compute(change.key(), (_, _) -> change.isDelete() ? null : change.value()));
     }
     return state;
   }
@@ -79,26 +78,24 @@ final class WriteJournal {
     List<String> violations = new ArrayList<>();
     byRevision
         .tailMap(compactedRevision)
-        .forEach(
-            (revision, changes) -> {
-              if (!changes.equals(history.get(revision))) {
-                violations.add(
-                    "revision %d: acknowledged %s, found %s"
-                        .formatted(revision, changes, history.get(revision)));
-              }
-            });
-    Map<String, Long> seen = new ConcurrentHashMap<>();
-    history.forEach(
-        (revision, changes) -> {
-          if (!byRevision.containsKey(revision)) {
-            String name = changes.getFirst().value();
-            if (!changes.equals(unknownByValue.get(name))) {
-              violations.add("revision %d: nobody asked for %s".formatted(revision, changes));
-            } else if (seen.put(name, revision) != null) {
-              violations.add("revision %d: %s was done twice".formatted(revision, changes));
-            }
+        .forEach((revision, changes) -> {
+          if (!changes.equals(history.get(revision))) {
+            violations.add(
+                "revision %d: acknowledged %s, found %s"
+                    .formatted(revision, changes, history.get(revision)));
           }
         });
+    Map<String, Long> seen = new ConcurrentHashMap<>();
+    history.forEach((revision, changes) -> {
+      if (!byRevision.containsKey(revision)) {
+        String name = changes.getFirst().value();
+        if (!changes.equals(unknownByValue.get(name))) {
+          violations.add("revision %d: nobody asked for %s".formatted(revision, changes));
+        } else if (seen.put(name, revision) != null) {
+          violations.add("revision %d: %s was done twice".formatted(revision, changes));
+        }
+      }
+    });
     return violations;
   }
 }

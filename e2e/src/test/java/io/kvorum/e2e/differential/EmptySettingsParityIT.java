@@ -138,10 +138,9 @@ class EmptySettingsParityIT {
     switch (notation) {
       case "flag" -> settings.forEach((name, value) -> flags.add("--" + name + "=" + value));
       case "variable" ->
-          settings.forEach(
-              (name, value) ->
-                  environment.put(
-                      "ETCD_" + name.toUpperCase(Locale.ROOT).replaceAll("\\W", "_"), value));
+          settings.forEach((name, value) ->
+              environment.put(
+                  "ETCD_" + name.toUpperCase(Locale.ROOT).replaceAll("\\W", "_"), value));
       default ->
           flags.add("--config-file=" + Files.write(home.resolve("member.yaml"), toYaml(settings)));
     }
@@ -160,14 +159,13 @@ class EmptySettingsParityIT {
 
   private static List<String> toYaml(Map<String, String> sortedSettings) {
     List<String> lines = new ArrayList<>();
-    sortedSettings.forEach(
-        (name, value) -> {
-          String[] path = name.split("/", 2);
-          if (path.length == 2 && !lines.contains(path[0] + ":")) {
-            lines.add(path[0] + ":");
-          }
-          lines.add((path.length == 2 ? "  " + path[1] : name) + ": " + value);
-        });
+    sortedSettings.forEach((name, value) -> {
+      String[] path = name.split("/", 2);
+      if (path.length == 2 && !lines.contains(path[0] + ":")) {
+        lines.add(path[0] + ":");
+      }
+      lines.add((path.length == 2 ? "  " + path[1] : name) + ": " + value);
+    });
     return lines;
   }
 }

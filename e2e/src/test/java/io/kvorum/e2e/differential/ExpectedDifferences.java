@@ -122,11 +122,10 @@ final class ExpectedDifferences {
               "a transaction with several errors: 3.4 checks puts before ranges, and keys before"
                   + " leases",
               command -> command instanceof Command.Txn,
-              new PartialComparison(
-                  rpcResult ->
-                      rpcResult instanceof RpcResult.Failed
-                          ? new RpcResult.Failed(Status.Code.UNKNOWN, "refused")
-                          : rpcResult)),
+              new PartialComparison(rpcResult ->
+                  rpcResult instanceof RpcResult.Failed
+                      ? new RpcResult.Failed(Status.Code.UNKNOWN, "refused")
+                      : rpcResult)),
           new Row(
               "§5",
               "the header of an Alarm response: 3.4 has none",
@@ -172,20 +171,18 @@ final class ExpectedDifferences {
 
   private static boolean hasUnknownSort(TxnRequest txn) {
     return operations(txn)
-        .anyMatch(
-            operation ->
-                operation.hasRequestRange()
-                    ? hasUnknownSort(operation.getRequestRange())
-                    : operation.hasRequestTxn() && hasUnknownSort(operation.getRequestTxn()));
+        .anyMatch(operation ->
+            operation.hasRequestRange()
+                ? hasUnknownSort(operation.getRequestRange())
+                : operation.hasRequestTxn() && hasUnknownSort(operation.getRequestTxn()));
   }
 
   private static boolean putsInOpenEndedDelete(Command command) {
     return command instanceof Command.Txn(var txn)
         && operations(txn)
-            .anyMatch(
-                operation ->
-                    operation.hasRequestDeleteRange()
-                        && operation.getRequestDeleteRange().getRangeEnd().equals(ZERO))
+            .anyMatch(operation ->
+                operation.hasRequestDeleteRange()
+                    && operation.getRequestDeleteRange().getRangeEnd().equals(ZERO))
         && operations(txn).anyMatch(RequestOp::hasRequestPut)
         && (txn.getSuccessCount() == 0 || txn.getFailureCount() == 0);
   }

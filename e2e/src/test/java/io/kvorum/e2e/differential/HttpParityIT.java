@@ -33,17 +33,19 @@ class HttpParityIT {
   private static final List<String> PATHS =
       words(
           """
-      / /health /livez /readyz /readyz/data_corruption /livez/unknown /metrics /version /debug/vars
-      /members /v2/keys /v3 /v3beta /v3/kv/range /v3beta/kv/range /v3/unknown""");
+          / /health /livez /readyz /readyz/data_corruption /livez/unknown /metrics /version /debug/vars
+          /members /v2/keys /v3 /v3beta /v3/kv/range /v3beta/kv/range /v3/unknown\
+          """);
 
   /// Ways to write a request target. `@` stands for the path without its leading slash.
   private static final List<String> SPELLINGS =
       words(
           """
-      /@ /@/ //@ /@// /./@ /x/../@ /../@ /@/. /@/.. //@?a=%20&b /%2F@ /%2e/@ /@%zz /@% /@+ /@;a /@#a @
-      http://localhost/@ http://localhost//@ /@? /@?x=%zz /@?x=% /@?x=|{} /@?verbose /@?verbose=%zz
-      /@?%zz&verbose /@?a;verbose /@?%76erbose=0 /@?=verbose /@?verbose#a /@?serializable=true
-      /@?exclude=CORRUPT&exclude=data_corruption /@?exclude=NOSPACE /@?exclude=NOSPACE;a""");
+          /@ /@/ //@ /@// /./@ /x/../@ /../@ /@/. /@/.. //@?a=%20&b /%2F@ /%2e/@ /@%zz /@% /@+ /@;a /@#a @
+          http://localhost/@ http://localhost//@ /@? /@?x=%zz /@?x=% /@?x=|{} /@?verbose /@?verbose=%zz
+          /@?%zz&verbose /@?a;verbose /@?%76erbose=0 /@?=verbose /@?verbose#a /@?serializable=true
+          /@?exclude=CORRUPT&exclude=data_corruption /@?exclude=NOSPACE /@?exclude=NOSPACE;a\
+          """);
 
   private static final List<String> HEADERS =
       List.of(

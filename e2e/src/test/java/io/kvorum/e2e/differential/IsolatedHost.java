@@ -115,10 +115,8 @@ final class IsolatedHost implements AutoCloseable {
   boolean becomesHealthy(ServerProcess server) {
     Polling.await("the server serves or exits")
         .pollInterval(Duration.ofMillis(200))
-        .until(
-            () ->
-                !server.isAlive()
-                    || curl(List.of("-m1", "127.0.0.1:2379/health")).contains("true"));
+        .until(() ->
+            !server.isAlive() || curl(List.of("-m1", "127.0.0.1:2379/health")).contains("true"));
     return server.isAlive();
   }
 

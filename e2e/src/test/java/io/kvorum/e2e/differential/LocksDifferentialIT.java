@@ -85,10 +85,9 @@ class LocksDifferentialIT {
 
     Context.CancellableContext cancellable = Context.current().withCancellation();
     Thread.startVirtualThread(
-        cancellable.wrap(
-            () -> {
-              String _ = server.outcome(() -> server.lock("a", 4));
-            }));
+        cancellable.wrap(() -> {
+          String _ = server.outcome(() -> server.lock("a", 4));
+        }));
     server.awaitKeys("a", 3);
     cancellable.cancel(null);
     server.awaitKeys("a", 2);

@@ -129,13 +129,13 @@ class LogSettingsParityIT {
       delimiter = '|',
       textBlock =
           """
-      {"maxsize":1,"maxbackups":1}                 | a-NEW.log
-      {"MaxSize":1,"maxBackups":2}                 | a-2002.log a-NEW.log
-      {"maxsize":1,"maxage":7,"localtime":true}    | a-NEW.log
-      {"maxsize":1,"maxage":-1,"maxbackups":-1}    | a-2001.log.gz a-2002.log a-NEW.log
-      {"maxsize":1,"maxbackups":2,"compress":true} | a-2002.log.gz a-NEW.log.gz
-      {"maxbackups":1}                             | a-2002.log
-      """)
+          {"maxsize":1,"maxbackups":1}                 | a-NEW.log
+          {"MaxSize":1,"maxBackups":2}                 | a-2002.log a-NEW.log
+          {"maxsize":1,"maxage":7,"localtime":true}    | a-NEW.log
+          {"maxsize":1,"maxage":-1,"maxbackups":-1}    | a-2001.log.gz a-2002.log a-NEW.log
+          {"maxsize":1,"maxbackups":2,"compress":true} | a-2002.log.gz a-NEW.log.gz
+          {"maxbackups":1}                             | a-2002.log
+          """)
   void fullLog_started_keepsSameBackupsAsEtcd(String json, String backups) throws Exception {
     String newYear = "-01-01T00-00-00.000";
     for (ServerKind kind : List.of(ServerKind.ETCD, ServerKind.KVORUM)) {
@@ -151,13 +151,12 @@ class LogSettingsParityIT {
           ServerProcess.start(
               kind.command(), home, "--log-outputs=stderr," + log, ROTATE, ROTATION + json)) {
         Polling.await(kind + " applies the retention")
-            .untilAsserted(
-                () ->
-                    assertThat(
-                            String.join(" ", list(logs))
-                                .replace(newYear, "")
-                                .replaceAll("[-\\d]{10}T[-\\d]{8}\\.\\d{3}", "NEW"))
-                        .isEqualTo(backups + " a-other.log a.log"));
+            .untilAsserted(() ->
+                assertThat(
+                        String.join(" ", list(logs))
+                            .replace(newYear, "")
+                            .replaceAll("[-\\d]{10}T[-\\d]{8}\\.\\d{3}", "NEW"))
+                    .isEqualTo(backups + " a-other.log a.log"));
       }
     }
   }

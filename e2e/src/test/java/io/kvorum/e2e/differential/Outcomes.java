@@ -21,10 +21,9 @@ final class Outcomes {
     List<String> differences =
         byCase.keySet().stream()
             .filter(input -> !Objects.equals(byCase.get(input), etcd.byCase.get(input)))
-            .map(
-                input ->
-                    "%.150s => etcd: %s; Kvorum: %s"
-                        .formatted(input, etcd.byCase.get(input), byCase.get(input)))
+            .map(input ->
+                "%.150s => etcd: %s; Kvorum: %s"
+                    .formatted(input, etcd.byCase.get(input), byCase.get(input)))
             .map(line -> line.replace("\r", "\\r").replace("\n", "\\n"))
             .toList();
     System.out.printf("%d of %d cases differ%n", differences.size(), byCase.size());

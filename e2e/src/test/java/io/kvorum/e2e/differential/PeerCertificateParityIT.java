@@ -72,24 +72,23 @@ class PeerCertificateParityIT {
       List<String> requests = new ArrayList<>();
       for (String sans : certificates) {
         Path pem = issue(sans);
-        sources.forEach(
-            (source, description) ->
-                requests.addAll(
-                    List.of(
-                        "--next",
-                        "-sgko/dev/null",
-                        "-HConnection: close",
-                        "--http1.1",
-                        "--no-sessionid",
-                        "--cert",
-                        pem.toString(),
-                        "--interface",
-                        source,
-                        "-w",
-                        sans + " from " + source + description + ": %{http_code}\n",
-                        "https://"
-                            + (source.contains(":") ? "[::1]" : "127.0.0.1")
-                            + ":2380/version")));
+        sources.forEach((source, description) ->
+            requests.addAll(
+                List.of(
+                    "--next",
+                    "-sgko/dev/null",
+                    "-HConnection: close",
+                    "--http1.1",
+                    "--no-sessionid",
+                    "--cert",
+                    pem.toString(),
+                    "--interface",
+                    source,
+                    "-w",
+                    sans + " from " + source + description + ": %{http_code}\n",
+                    "https://"
+                        + (source.contains(":") ? "[::1]" : "127.0.0.1")
+                        + ":2380/version")));
       }
       requests.removeFirst();
       Path own = issue("127.0.0.1");

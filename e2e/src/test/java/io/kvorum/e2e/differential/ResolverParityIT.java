@@ -176,11 +176,10 @@ class ResolverParityIT {
     try (IsolatedHost host = new IsolatedHost(directory);
         ServerProcess server = host.spawn(kind, flags)) {
       Polling.await("a lookup has failed")
-          .until(
-              () ->
-                  !server.isAlive()
-                      || Files.readString(server.logFile())
-                          .matches("(?s).*(failed to resolve|the addresses of).*"));
+          .until(() ->
+              !server.isAlive()
+                  || Files.readString(server.logFile())
+                      .matches("(?s).*(failed to resolve|the addresses of).*"));
 
       host.startNameServer("127.0.0.1", records());
 

@@ -59,14 +59,13 @@ record ServerPair(
     Path referenceDirectory = subdirectory(directory, "reference");
     Path subjectDirectory = subdirectory(directory, "subject");
     CompletableFuture<ServerProcess> started =
-        CompletableFuture.supplyAsync(
-            () -> {
-              try {
-                return reference.start(referenceDirectory, flags);
-              } catch (IOException e) {
-                throw new UncheckedIOException(e);
-              }
-            });
+        CompletableFuture.supplyAsync(() -> {
+          try {
+            return reference.start(referenceDirectory, flags);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
     ServerProcess subjectProcess = subject.start(subjectDirectory, flags);
     ServerProcess referenceProcess = started.join();
     return new ServerPair(

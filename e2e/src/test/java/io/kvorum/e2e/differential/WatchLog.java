@@ -103,11 +103,10 @@ final class WatchLog {
 
   private String missing() {
     StringBuilder text = new StringBuilder("watchers miss events after " + DELIVERY_TIMEOUT + ":");
-    streams.forEach(
-        (slot, stream) ->
-            stream.watchers().values().stream()
-                .filter(watcher -> !watcher.isCaughtUp())
-                .forEach(watcher -> text.append("\n  ").append(watcher.progress())));
+    streams.forEach((slot, stream) ->
+        stream.watchers().values().stream()
+            .filter(watcher -> !watcher.isCaughtUp())
+            .forEach(watcher -> text.append("\n  ").append(watcher.progress())));
     return text.append("\n  ledger has ").append(baseline.size()).append(" events").toString();
   }
 
@@ -116,13 +115,11 @@ final class WatchLog {
     NavigableMap<String, List<Event>> events = new TreeMap<>();
     lock.lock();
     try {
-      streams.forEach(
-          (slot, stream) ->
-              stream
-                  .watchers()
-                  .forEach(
-                      (id, watcher) ->
-                          events.put("stream " + slot + " id " + id, watcher.takeNewEvents())));
+      streams.forEach((slot, stream) ->
+          stream
+              .watchers()
+              .forEach((id, watcher) ->
+                  events.put("stream " + slot + " id " + id, watcher.takeNewEvents())));
     } finally {
       lock.unlock();
     }
@@ -134,18 +131,14 @@ final class WatchLog {
     NavigableMap<String, String> cancellations = new TreeMap<>();
     lock.lock();
     try {
-      streams.forEach(
-          (slot, stream) ->
-              stream
-                  .watchers()
-                  .forEach(
-                      (id, watcher) ->
-                          watcher
-                              .canceled()
-                              .ifPresent(
-                                  ended ->
-                                      cancellations.put(
-                                          "stream " + slot + " id " + id, ended.toString()))));
+      streams.forEach((slot, stream) ->
+          stream
+              .watchers()
+              .forEach((id, watcher) ->
+                  watcher
+                      .canceled()
+                      .ifPresent(ended ->
+                          cancellations.put("stream " + slot + " id " + id, ended.toString()))));
     } finally {
       lock.unlock();
     }
@@ -157,20 +150,16 @@ final class WatchLog {
     List<String> violations = new ArrayList<>();
     lock.lock();
     try {
-      streams.forEach(
-          (slot, stream) -> {
-            stream.violations().forEach(breach -> violations.add("stream " + slot + ": " + breach));
-            stream
-                .watchers()
-                .forEach(
-                    (id, watcher) ->
-                        watcher
-                            .violations()
-                            .forEach(
-                                breach ->
-                                    violations.add(
-                                        "stream " + slot + " id " + id + ": " + breach)));
-          });
+      streams.forEach((slot, stream) -> {
+        stream.violations().forEach(breach -> violations.add("stream " + slot + ": " + breach));
+        stream
+            .watchers()
+            .forEach((id, watcher) ->
+                watcher
+                    .violations()
+                    .forEach(
+                        breach -> violations.add("stream " + slot + " id " + id + ": " + breach)));
+      });
     } finally {
       lock.unlock();
     }

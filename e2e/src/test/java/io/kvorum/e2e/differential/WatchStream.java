@@ -71,14 +71,13 @@ final class WatchStream implements ClientResponseObserver<WatchRequest, WatchRes
   /// Cancels a watcher. The server does not respond if the ID is not in use.
   CompletableFuture<RpcResult> cancel(long watchId) {
     CompletableFuture<RpcResult> response = new CompletableFuture<>();
-    log.locked(
-        () -> {
-          if (watchers.containsKey(watchId)) {
-            cancellations.put(watchId, response);
-          } else {
-            response.complete(new RpcResult.NoResponse());
-          }
-        });
+    log.locked(() -> {
+      if (watchers.containsKey(watchId)) {
+        cancellations.put(watchId, response);
+      } else {
+        response.complete(new RpcResult.NoResponse());
+      }
+    });
     send(
         WatchRequest.newBuilder()
             .setCancelRequest(WatchCancelRequest.newBuilder().setWatchId(watchId))

@@ -102,13 +102,10 @@ enum ReleasedStore {
 
   private static List<String> describe(RpcClient client, long revision) {
     return read(client, "app/", revision).stream()
-        .map(
-            kv ->
-                "%s@%d=%s"
-                    .formatted(
-                        kv.getKey().toStringUtf8(),
-                        kv.getModRevision(),
-                        kv.getValue().toStringUtf8()))
+        .map(kv ->
+            "%s@%d=%s"
+                .formatted(
+                    kv.getKey().toStringUtf8(), kv.getModRevision(), kv.getValue().toStringUtf8()))
         .toList();
   }
 

@@ -124,16 +124,15 @@ class ClientGuideIT {
     accounts.put("alice", 25L);
 
     boolean transferred =
-        accounts.transaction(
-            txn -> {
-              long balance = txn.get("alice").orElse(0L);
-              if (balance < 10) {
-                return false;
-              }
-              txn.put("alice", balance - 10);
-              txn.put("bob", txn.get("bob").orElse(0L) + 10);
-              return true;
-            });
+        accounts.transaction(txn -> {
+          long balance = txn.get("alice").orElse(0L);
+          if (balance < 10) {
+            return false;
+          }
+          txn.put("alice", balance - 10);
+          txn.put("bob", txn.get("bob").orElse(0L) + 10);
+          return true;
+        });
 
     assertThat(transferred).isTrue();
     assertThat(accounts.scanPrefix("")).extracting(KeyValue::value).containsExactly(15L, 10L);
@@ -161,14 +160,13 @@ class ClientGuideIT {
         client.withCodec(Codec.text(Object::toString, Long::valueOf));
 
     for (String requestId : List.of("17", "17")) {
-      accounts.transaction(
-          txn -> {
-            if (txn.get("deposits/" + requestId).isEmpty()) {
-              txn.put("deposits/" + requestId, 10L);
-              txn.put("alice", txn.get("alice").orElse(0L) + 10);
-            }
-            return null;
-          });
+      accounts.transaction(txn -> {
+        if (txn.get("deposits/" + requestId).isEmpty()) {
+          txn.put("deposits/" + requestId, 10L);
+          txn.put("alice", txn.get("alice").orElse(0L) + 10);
+        }
+        return null;
+      });
     }
 
     assertThat(value("alice")).contains("10");
@@ -411,13 +409,12 @@ class ClientGuideIT {
 
     await()
         .atMost(TIMEOUT)
-        .until(
-            () ->
-                registry
-                        .find("kvorum.client.calls")
-                        .tags("method", "etcdserverpb.KV/Put", "result", "OK")
-                        .timer()
-                    != null);
+        .until(() ->
+            registry
+                    .find("kvorum.client.calls")
+                    .tags("method", "etcdserverpb.KV/Put", "result", "OK")
+                    .timer()
+                != null);
   }
 
   @Nested

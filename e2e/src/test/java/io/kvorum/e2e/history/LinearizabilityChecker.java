@@ -74,17 +74,14 @@ public final class LinearizabilityChecker {
     Map<String, List<Long>> revisionsByValue = new HashMap<>();
     committed
         .revisions()
-        .forEach(
-            (revision, changes) ->
-                changes.forEach(
-                    change ->
-                        change
-                            .value()
-                            .ifPresent(
-                                value ->
-                                    revisionsByValue
-                                        .computeIfAbsent(value, _ -> new ArrayList<>())
-                                        .add(revision))));
+        .forEach((revision, changes) ->
+            changes.forEach(change ->
+                change
+                    .value()
+                    .ifPresent(value ->
+                        revisionsByValue
+                            .computeIfAbsent(value, _ -> new ArrayList<>())
+                            .add(revision))));
     for (Operation operation : history) {
       Optional<String> value = writtenValue(operation.request());
       if (value.isPresent()) {
@@ -140,26 +137,24 @@ public final class LinearizabilityChecker {
     history.stream()
         .filter(operation -> operation.outcome() instanceof Outcome.Unknown)
         .sorted(Comparator.comparingLong(Operation::invokedNanos))
-        .forEach(
-            operation -> {
-              if (operation.request() instanceof Delete(var key)) {
-                pendingDeletes.computeIfAbsent(key, _ -> new ArrayList<>()).add(operation);
-              }
-            });
+        .forEach(operation -> {
+          if (operation.request() instanceof Delete(var key)) {
+            pendingDeletes.computeIfAbsent(key, _ -> new ArrayList<>()).add(operation);
+          }
+        });
     committed
         .revisions()
-        .forEach(
-            (revision, changes) -> {
-              if (!writers.containsKey(revision) && !isLeaseDeletion(changes)) {
-                Change first = changes.getFirst();
-                List<Operation> candidates = pendingDeletes.getOrDefault(first.key(), List.of());
-                if (first.value().isEmpty() && !candidates.isEmpty()) {
-                  assignRevision(candidates.removeFirst(), revision);
-                } else {
-                  fail("no operation explains revision %d: %s", revision, changes);
-                }
-              }
-            });
+        .forEach((revision, changes) -> {
+          if (!writers.containsKey(revision) && !isLeaseDeletion(changes)) {
+            Change first = changes.getFirst();
+            List<Operation> candidates = pendingDeletes.getOrDefault(first.key(), List.of());
+            if (first.value().isEmpty() && !candidates.isEmpty()) {
+              assignRevision(candidates.removeFirst(), revision);
+            } else {
+              fail("no operation explains revision %d: %s", revision, changes);
+            }
+          }
+        });
   }
 
   /// Whether the changes only delete keys attached to a single lease.
@@ -226,13 +221,12 @@ public final class LinearizabilityChecker {
         .sorted(Comparator.comparingLong(LinearizabilityChecker::stateRevision))
         .forEach(operation -> checkResponse(operation, replay.advanceTo(stateRevision(operation))));
     CommittedHistory.Replay before = committed.new Replay();
-    writers.forEach(
-        (revision, operation) -> {
-          if (operation.outcome() instanceof Outcome.Unknown) {
-            Completed completed = Completed.write(revision);
-            checkResponse(operation.withOutcome(completed), before.advanceTo(revision - 1));
-          }
-        });
+    writers.forEach((revision, operation) -> {
+      if (operation.outcome() instanceof Outcome.Unknown) {
+        Completed completed = Completed.write(revision);
+        checkResponse(operation.withOutcome(completed), before.advanceTo(revision - 1));
+      }
+    });
   }
 
   private void checkResponse(Operation operation, NavigableMap<String, ObservedKeyValue> state) {

@@ -61,15 +61,13 @@ enum Dataset {
     PutRequest template = each.build();
     IntStream.range(0, count / PUTS_PER_TXN)
         .parallel()
-        .forEach(
-            batch -> {
-              TxnRequest.Builder txn = TxnRequest.newBuilder();
-              for (int i = batch * PUTS_PER_TXN; i < (batch + 1) * PUTS_PER_TXN; i++) {
-                ByteString key = copyFromUtf8(prefix + (1_000_000 + i));
-                txn.addSuccess(
-                    RequestOp.newBuilder().setRequestPut(template.toBuilder().setKey(key)));
-              }
-              session.kv().txn(txn.build());
-            });
+        .forEach(batch -> {
+          TxnRequest.Builder txn = TxnRequest.newBuilder();
+          for (int i = batch * PUTS_PER_TXN; i < (batch + 1) * PUTS_PER_TXN; i++) {
+            ByteString key = copyFromUtf8(prefix + (1_000_000 + i));
+            txn.addSuccess(RequestOp.newBuilder().setRequestPut(template.toBuilder().setKey(key)));
+          }
+          session.kv().txn(txn.build());
+        });
   }
 }

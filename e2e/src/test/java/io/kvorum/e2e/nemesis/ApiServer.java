@@ -107,12 +107,11 @@ final class ApiServer implements AutoCloseable {
     int expected = created.get() + 20;
     await("more ConfigMaps").until(() -> created.get() >= expected);
     await("the watch cache")
-        .until(
-            () ->
-                request("/api/v1/namespaces/default/configmaps?resourceVersion=0")
-                        .split("\"generateName\"", -1)
-                        .length
-                    > expected);
+        .until(() ->
+            request("/api/v1/namespaces/default/configmaps?resourceVersion=0")
+                    .split("\"generateName\"", -1)
+                    .length
+                > expected);
     assertThat(initialLists).isPositive();
     assertThat(lists()).isEqualTo(initialLists);
   }

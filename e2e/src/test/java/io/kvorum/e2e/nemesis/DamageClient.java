@@ -63,14 +63,13 @@ final class DamageClient {
   /// Writes until a member raises the NOSPACE alarm.
   void fillQuota() {
     eventually("the NOSPACE alarm")
-        .until(
-            () -> {
-              do {
-                fillerKeys.add("filler/" + writes);
-              } while (put(fillerKeys.getLast(), nextLabel(FILLER_BYTES)).isPresent());
-              return client.maintenance().alarms().join().getAlarmsList().stream()
-                  .anyMatch(alarm -> alarm.getAlarm() == AlarmType.NOSPACE);
-            });
+        .until(() -> {
+          do {
+            fillerKeys.add("filler/" + writes);
+          } while (put(fillerKeys.getLast(), nextLabel(FILLER_BYTES)).isPresent());
+          return client.maintenance().alarms().join().getAlarmsList().stream()
+              .anyMatch(alarm -> alarm.getAlarm() == AlarmType.NOSPACE);
+        });
   }
 
   /// Deletes what [#fillQuota] wrote, and compacts the history.

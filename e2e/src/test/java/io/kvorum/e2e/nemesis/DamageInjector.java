@@ -102,11 +102,10 @@ final class DamageInjector {
     return Damage.toFiles(
         victim,
         rollBack(victim, copy),
-        replaced.orElse(
-            () ->
-                Remedy.CAUGHT_UP.when(
-                    probe.status(observer).getRaftTerm() > term
-                        || MemberLogs.installedSnapshots(victim) > snapshots)));
+        replaced.orElse(() ->
+            Remedy.CAUGHT_UP.when(
+                probe.status(observer).getRaftTerm() > term
+                    || MemberLogs.installedSnapshots(victim) > snapshots)));
   }
 
   /// Copies the files of a running member at one instant, like a snapshot of its volume.
@@ -359,11 +358,10 @@ final class DamageInjector {
   private Canary store(int bytes, ClusterMember member) {
     Canary canary = plant(bytes, cluster.members());
     eventually(member.name() + " to flush " + canary.label())
-        .until(
-            () -> {
-              var _ = probe.client(member).maintenance().defragment().join();
-              return !canary.findIn(MemberFiles.of(member).tables()).isEmpty();
-            });
+        .until(() -> {
+          var _ = probe.client(member).maintenance().defragment().join();
+          return !canary.findIn(MemberFiles.of(member).tables()).isEmpty();
+        });
     return canary;
   }
 
@@ -383,13 +381,11 @@ final class DamageInjector {
   /// Gives the leadership back to a leader that was restarted in order to damage it.
   private void elect(ClusterMember member) {
     eventually(member.name() + " to lead again")
-        .until(
-            () -> {
-              long id = probe.status(member).getHeader().getMemberId();
-              var _ =
-                  probe.client(probe.leader(cluster.members())).maintenance().moveLeader(id).join();
-              return true;
-            });
+        .until(() -> {
+          long id = probe.status(member).getHeader().getMemberId();
+          var _ = probe.client(probe.leader(cluster.members())).maintenance().moveLeader(id).join();
+          return true;
+        });
   }
 
   private List<ClusterMember> others(ClusterMember member) {

@@ -113,10 +113,8 @@ interface LockClient {
         Optional<KeyValue> pair =
             client.kv().get(Get.of(key)).join().getKvsList().stream().findFirst();
         KeepAlive own = current;
-        return pair.map(
-            found ->
-                new HeldLock(
-                    name, found.getCreateRevision(), () -> isAlive(own), () -> unlock(key)));
+        return pair.map(found ->
+            new HeldLock(name, found.getCreateRevision(), () -> isAlive(own), () -> unlock(key)));
       } catch (StatusRuntimeException | CompletionException _) {
         return Optional.empty();
       }

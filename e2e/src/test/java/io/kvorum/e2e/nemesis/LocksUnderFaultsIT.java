@@ -148,14 +148,13 @@ class LocksUnderFaultsIT {
   private static Thread start(String name, Task task) {
     return Thread.ofVirtual()
         .name(name)
-        .start(
-            () -> {
-              try {
-                task.run();
-              } catch (InterruptedException _) {
-                Thread.currentThread().interrupt(); // the test is over
-              }
-            });
+        .start(() -> {
+          try {
+            task.run();
+          } catch (InterruptedException _) {
+            Thread.currentThread().interrupt(); // the test is over
+          }
+        });
   }
 
   private void contend(LockClient client, SplittableRandom pauses) throws InterruptedException {

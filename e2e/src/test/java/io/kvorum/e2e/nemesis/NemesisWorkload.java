@@ -119,15 +119,14 @@ final class NemesisWorkload implements AutoCloseable {
         Thread.ofVirtual()
             .name("load")
             .uncaughtExceptionHandler((_, failure) -> failures.add(failure))
-            .start(
-                () -> {
-                  try {
-                    task.run();
-                  } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt();
-                    throw new IllegalStateException("interrupted", e);
-                  }
-                }));
+            .start(() -> {
+              try {
+                task.run();
+              } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new IllegalStateException("interrupted", e);
+              }
+            }));
   }
 
   /// Blocks while the load is suspended. Clients call this between their requests.

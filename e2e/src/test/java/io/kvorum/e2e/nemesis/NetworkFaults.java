@@ -74,17 +74,16 @@ final class NetworkFaults {
     Thread resetting =
         Thread.ofVirtual()
             .name("resets")
-            .start(
-                () -> {
-                  try {
-                    while (true) {
-                      network.resetAll();
-                      TimeUnit.MILLISECONDS.sleep(pauses.nextInt(MAX_RESET_INTERVAL_MILLIS));
-                    }
-                  } catch (InterruptedException _) {
-                    Thread.currentThread().interrupt(); // the fault was healed
-                  }
-                });
+            .start(() -> {
+              try {
+                while (true) {
+                  network.resetAll();
+                  TimeUnit.MILLISECONDS.sleep(pauses.nextInt(MAX_RESET_INTERVAL_MILLIS));
+                }
+              } catch (InterruptedException _) {
+                Thread.currentThread().interrupt(); // the fault was healed
+              }
+            });
     return resetting::interrupt;
   }
 

@@ -88,15 +88,14 @@ final class ProcessPlatform implements Platform, AutoCloseable {
   @Override
   public List<Machine> addMachines(String prefix, int count) {
     Cluster cluster =
-        call(
-            () ->
-                Cluster.builder(directory.resolve(prefix))
-                    .server(ServerKind.ETCD)
-                    .size(count)
-                    .proxied()
-                    .discovery()
-                    .flags("--bcrypt-cost=4")
-                    .build());
+        call(() ->
+            Cluster.builder(directory.resolve(prefix))
+                .server(ServerKind.ETCD)
+                .size(count)
+                .proxied()
+                .discovery()
+                .flags("--bcrypt-cost=4")
+                .build());
     resources.push(cluster);
     for (int i = 0; i < count; i++) {
       machines.add(new ProcessMachine(prefix + (i + 1), cluster, i));
@@ -123,22 +122,20 @@ final class ProcessPlatform implements Platform, AutoCloseable {
     Path status = newPath("cutover");
     List<String> command = call(ServerKind::ctlCommand);
     command.add("promote");
-    cutover.ifPresent(
-        _ ->
-            command.add(
-                "--cutover=echo cutting over; until [ -s %1$s ]; do sleep 0.05; done; exit $(cat %1$s)"
-                    .formatted(status)));
+    cutover.ifPresent(_ ->
+        command.add(
+            "--cutover=echo cutting over; until [ -s %1$s ]; do sleep 0.05; done; exit $(cat %1$s)"
+                .formatted(status)));
     Job job = launch(command, arguments);
-    fork(
-        () -> {
-          await(Integer.MAX_VALUE, () -> !job.isRunning() || job.output().contains("cutting over"));
-          if (job.isRunning() && cutover.isPresent()) {
-            String result = cutover.get().getAsBoolean() ? "0" : "1";
-            run(() -> Files.writeString(status, result));
-          }
-          await(Integer.MAX_VALUE, () -> !job.isRunning());
-          record("promote ended", job.output().replace('\n', '|'));
-        });
+    fork(() -> {
+      await(Integer.MAX_VALUE, () -> !job.isRunning() || job.output().contains("cutting over"));
+      if (job.isRunning() && cutover.isPresent()) {
+        String result = cutover.get().getAsBoolean() ? "0" : "1";
+        run(() -> Files.writeString(status, result));
+      }
+      await(Integer.MAX_VALUE, () -> !job.isRunning());
+      record("promote ended", job.output().replace('\n', '|'));
+    });
     return job;
   }
 
@@ -147,9 +144,8 @@ final class ProcessPlatform implements Platform, AutoCloseable {
     ProcessBuilder builder =
         new ProcessBuilder(Stream.concat(command.stream(), arguments.stream()).toList());
     Process process =
-        call(
-            () ->
-                Processes.start(builder.redirectErrorStream(true).redirectOutput(output.toFile())));
+        call(() ->
+            Processes.start(builder.redirectErrorStream(true).redirectOutput(output.toFile())));
     Job job =
         new ProcessJob(process::isAlive, output, 0, () -> Processes.killTree(process.toHandle()));
     resources.push(job::kill);
@@ -218,11 +214,9 @@ final class ProcessPlatform implements Platform, AutoCloseable {
       this.index = index;
       this.member = cluster.member(index);
       this.proxy =
-          call(
-              () ->
-                  TcpProxy.start(
-                      new InetSocketAddress(
-                          InetAddress.getLoopbackAddress(), member.clientPort())));
+          call(() ->
+              TcpProxy.start(
+                  new InetSocketAddress(InetAddress.getLoopbackAddress(), member.clientPort())));
       resources.push(proxy);
       member.addFlags("--name=" + name);
     }
@@ -315,15 +309,14 @@ final class ProcessPlatform implements Platform, AutoCloseable {
     private static void copy(Path from, Path to) {
       if (Files.exists(from)) {
         var _ =
-            call(
-                () ->
-                    Processes.run(
-                        "cp",
-                        "-aT",
-                        "--sparse=always",
-                        "--remove-destination",
-                        from.toString(),
-                        to.toString()));
+            call(() ->
+                Processes.run(
+                    "cp",
+                    "-aT",
+                    "--sparse=always",
+                    "--remove-destination",
+                    from.toString(),
+                    to.toString()));
       }
     }
 

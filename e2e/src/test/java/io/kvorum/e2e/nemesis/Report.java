@@ -87,16 +87,16 @@ record Report(
   /// Returns a human-readable summary.
   String summary() {
     return """
-        %s%s, %d members, seed 0x%x, %d s
-          calls: %s
-          faults: %s
-          %s
-          lost to power failures: %d sectors, %d bytes of growth
-          elections: %d terms with a leader
-          snapshots: %d installed
-          without an acknowledged write: %s in total, %s at most
-          violations: %s
-        """
+    %s%s, %d members, seed 0x%x, %d s
+      calls: %s
+      faults: %s
+      %s
+      lost to power failures: %d sectors, %d bytes of growth
+      elections: %d terms with a leader
+      snapshots: %d installed
+      without an acknowledged write: %s in total, %s at most
+      violations: %s
+    """
         .formatted(
             settings.kind(),
             profileLabel(),
@@ -124,10 +124,10 @@ record Report(
       report.faults.forEach((kind, count) -> faults.merge(kind, count, Integer::sum));
     }
     return """
-        total of %d runs: %d acknowledged writes, %d faults, %d violations
-          faults: %s
-          %s
-        """
+    total of %d runs: %d acknowledged writes, %d faults, %d violations
+      faults: %s
+      %s
+    """
         .formatted(
             reports.size(),
             reports.stream().mapToLong(Report::acknowledgedWrites).sum(),

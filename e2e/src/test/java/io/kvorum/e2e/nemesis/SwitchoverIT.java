@@ -168,15 +168,14 @@ class SwitchoverIT {
     startStandby(3);
     RpcClient direct = connect(standby.endpoints());
     await("the first copy")
-        .until(
-            () ->
-                direct
-                        .calls()
-                        .read(StandbyGrpc.getStatusMethod(), StandbyRequest.getDefaultInstance())
-                        .join()
-                        .getStatus()
-                        .getPhase()
-                    == Phase.FOLLOWING);
+        .until(() ->
+            direct
+                    .calls()
+                    .read(StandbyGrpc.getStatusMethod(), StandbyRequest.getDefaultInstance())
+                    .join()
+                    .getStatus()
+                    .getPhase()
+                == Phase.FOLLOWING);
 
     long startNanos = System.nanoTime();
     promote(address, step, victim, /* isRepeated= */ false);
@@ -200,11 +199,10 @@ class SwitchoverIT {
 
   private static FutureTask<Boolean> start(KvWorker worker, AtomicBoolean isStopped) {
     FutureTask<Boolean> task =
-        new FutureTask<>(
-            () -> {
-              worker.run(NemesisWorkload.MAX_PAUSE_MILLIS, isStopped::get);
-              return true;
-            });
+        new FutureTask<>(() -> {
+          worker.run(NemesisWorkload.MAX_PAUSE_MILLIS, isStopped::get);
+          return true;
+        });
     Thread.ofVirtual().start(task);
     return task;
   }
@@ -269,17 +267,16 @@ class SwitchoverIT {
     CommittedHistory committed = new CommittedHistory();
     archive
         .revisions()
-        .forEach(
-            (revision, changes) -> {
-              if (changes.getFirst().key().startsWith("k/")) {
-                committed.add(revision, changes);
-              } else {
-                Request.Put put = new Request.Put("other", "revision " + revision);
-                committed.add(revision, put.changes());
-                operations.add(
-                    new Operation("other", startNanos, startNanos, put, new Outcome.Unknown()));
-              }
-            });
+        .forEach((revision, changes) -> {
+          if (changes.getFirst().key().startsWith("k/")) {
+            committed.add(revision, changes);
+          } else {
+            Request.Put put = new Request.Put("other", "revision " + revision);
+            committed.add(revision, put.changes());
+            operations.add(
+                new Operation("other", startNanos, startNanos, put, new Outcome.Unknown()));
+          }
+        });
     assertThat(LinearizabilityChecker.violations(operations, committed)).isEmpty();
   }
 
@@ -323,14 +320,13 @@ class SwitchoverIT {
     restoreSource();
 
     await("the standby to stop")
-        .until(
-            () ->
-                copy.calls()
-                        .read(StandbyGrpc.getStatusMethod(), StandbyRequest.getDefaultInstance())
-                        .join()
-                        .getStatus()
-                        .getPhase()
-                    == Phase.STOPPED);
+        .until(() ->
+            copy.calls()
+                    .read(StandbyGrpc.getStatusMethod(), StandbyRequest.getDefaultInstance())
+                    .join()
+                    .getStatus()
+                    .getPhase()
+                == Phase.STOPPED);
     Process forced = startPromote("--force");
     assertThat(new String(forced.getInputStream().readAllBytes(), StandardCharsets.UTF_8))
         .contains("NOT fenced", "promoted revision=1000000004");

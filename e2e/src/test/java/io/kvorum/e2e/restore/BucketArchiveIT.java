@@ -368,12 +368,11 @@ class BucketArchiveIT {
     }
 
     assertThat(objects)
-        .allSatisfy(
-            file ->
-                assertThat(file)
-                    .content(StandardCharsets.ISO_8859_1)
-                    .startsWith("age-encryption.org/v1")
-                    .doesNotContain("confidential", "app/config"));
+        .allSatisfy(file ->
+            assertThat(file)
+                .content(StandardCharsets.ISO_8859_1)
+                .startsWith("age-encryption.org/v1")
+                .doesNotContain("confidential", "app/config"));
     Path base = directory.resolve("base.db");
     Processes.run(
         AGE.require().toString(),

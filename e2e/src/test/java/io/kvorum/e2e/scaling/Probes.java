@@ -184,17 +184,16 @@ final class Probes {
     Message.Builder result = message.toBuilder();
     message
         .getAllFields()
-        .forEach(
-            (field, value) -> {
-              if (value instanceof List<?> elements) {
-                result.clearField(field);
-                for (int i = 0; i < count; i++) {
-                  result.addRepeatedField(field, vary(elements.getFirst(), i));
-                }
-              } else if (value instanceof Message nested) {
-                result.setField(field, repeat(nested, count));
-              }
-            });
+        .forEach((field, value) -> {
+          if (value instanceof List<?> elements) {
+            result.clearField(field);
+            for (int i = 0; i < count; i++) {
+              result.addRepeatedField(field, vary(elements.getFirst(), i));
+            }
+          } else if (value instanceof Message nested) {
+            result.setField(field, repeat(nested, count));
+          }
+        });
     return result.build();
   }
 

@@ -222,10 +222,8 @@ final class Sweep {
     long paid = paidBytes * scale.workPerByte() + second.onPools() / POOL_WORK_PER_LOOP_WORK;
     return second.byPlace().keySet().stream()
         .filter(place -> !isPool(place) && !place.startsWith(STREAM_TABLE))
-        .filter(
-            place ->
-                second.at(place)
-                    > growth * first.at(place) + noise + (isEventLoop(place) ? paid : 0))
+        .filter(place ->
+            second.at(place) > growth * first.at(place) + noise + (isEventLoop(place) ? paid : 0))
         .sorted()
         .map(
             place -> "%s: %s: %,d -> %,d".formatted(name, place, first.at(place), second.at(place)))

@@ -194,10 +194,9 @@ final class Target implements AutoCloseable {
   /// in the background.
   void awaitFreeMemory() {
     await("the clients' memory has been freed")
-        .until(
-            () ->
-                3 * member.metric("kvorum_client_memory_bytes")
-                    < 2 * member.metric("kvorum_client_memory_limit_bytes"));
+        .until(() ->
+            3 * member.metric("kvorum_client_memory_bytes")
+                < 2 * member.metric("kvorum_client_memory_limit_bytes"));
   }
 
   @Override

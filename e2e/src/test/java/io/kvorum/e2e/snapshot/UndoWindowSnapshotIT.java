@@ -55,12 +55,11 @@ class UndoWindowSnapshotIT {
       assertThat(leader.process().metric(WINDOW_BYTES)).isGreaterThan(WINDOW_MIB << 20);
       follower.disk().orElseThrow().freeSpace();
       await("doctor names the shorter window")
-          .until(
-              () ->
-                  AdminGrpc.newBlockingStub(leader.channel())
-                      .doctor(DoctorRequest.getDefaultInstance())
-                      .toString()
-                      .contains("The undo window of " + follower.name()));
+          .until(() ->
+              AdminGrpc.newBlockingStub(leader.channel())
+                  .doctor(DoctorRequest.getDefaultInstance())
+                  .toString()
+                  .contains("The undo window of " + follower.name()));
     }
   }
 
@@ -171,9 +170,8 @@ class UndoWindowSnapshotIT {
   private static void awaitArchived(ClusterMember member) {
     long startNanos = System.nanoTime();
     await("the archive is current")
-        .until(
-            () ->
-                (System.nanoTime() - startNanos) / 1e9
-                    > member.process().metric("kvorum_archive_age_seconds"));
+        .until(() ->
+            (System.nanoTime() - startNanos) / 1e9
+                > member.process().metric("kvorum_archive_age_seconds"));
   }
 }

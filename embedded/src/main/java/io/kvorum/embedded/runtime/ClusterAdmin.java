@@ -87,13 +87,12 @@ final class ClusterAdmin {
         reachableServers().stream().mapToLong(server -> server.status().term()).max().orElse(0);
     return members.stream()
         .filter(MemberSupervisor::isReachable)
-        .filter(
-            member ->
-                member
-                    .server()
-                    .map(ServerAdmin::status)
-                    .filter(status -> status.role() == RoleKind.LEADER && status.term() >= term)
-                    .isPresent())
+        .filter(member ->
+            member
+                .server()
+                .map(ServerAdmin::status)
+                .filter(status -> status.role() == RoleKind.LEADER && status.term() >= term)
+                .isPresent())
         .findFirst();
   }
 

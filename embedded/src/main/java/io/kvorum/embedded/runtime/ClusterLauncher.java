@@ -52,9 +52,8 @@ final class ClusterLauncher {
   }
 
   Optional<ByteString> hashRootPassword(int bcryptCost) {
-    return settings.rootPassword.map(
-        password ->
-            new PasswordHasher(Runnable::run, bcryptCost).hash(password, () -> false).join());
+    return settings.rootPassword.map(password ->
+        new PasswordHasher(Runnable::run, bcryptCost).hash(password, () -> false).join());
   }
 
   /// Keeps a port while the member is stopped, and replaces port 0 in `url`.

@@ -76,12 +76,11 @@ public final class DurableMemberBuilder implements DurableMember.Builder {
   @Override
   public DurableMember.Builder initialMembers(Map<String, URI> peerUrls) {
     checkArgument(!peerUrls.isEmpty(), "initialMembers() requires at least one member");
-    peerUrls.forEach(
-        (member, url) -> {
-          checkName(member);
-          checkUrl(url);
-          checkArgument(url.getPort() != 0, "an initial member needs a fixed port: " + url);
-        });
+    peerUrls.forEach((member, url) -> {
+      checkName(member);
+      checkUrl(url);
+      checkArgument(url.getPort() != 0, "an initial member needs a fixed port: " + url);
+    });
     initialMembers = new TreeMap<>(peerUrls);
     return this;
   }
@@ -179,11 +178,10 @@ public final class DurableMemberBuilder implements DurableMember.Builder {
   /// Returns the server flags that the settings imply, apart from those of the [MemberSpec].
   Map<String, String> flags() {
     Map<String, String> flags = new TreeMap<>();
-    tlsFiles.forEach(
-        (flag, file) -> {
-          flags.put(flag, file.toString());
-          flags.put("peer-" + flag, file.toString());
-        });
+    tlsFiles.forEach((flag, file) -> {
+      flags.put(flag, file.toString());
+      flags.put("peer-" + flag, file.toString());
+    });
     if (!joinEndpoints.isEmpty()) {
       flags.put("join", joinEndpoints.stream().map(URI::toString).collect(joining(",")));
     }

@@ -54,10 +54,8 @@ final class EmbeddedCluster implements TestCluster {
     return admin()
         .leader()
         .map(this::toMember)
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "no member in this JVM is the leader; see awaitLeader()"));
+        .orElseThrow(() ->
+            new IllegalStateException("no member in this JVM is the leader; see awaitLeader()"));
   }
 
   @Override
@@ -67,9 +65,8 @@ final class EmbeddedCluster implements TestCluster {
         .filter(member -> member.isRunning() && !leader.equals(Optional.of(member)))
         .min(comparing(MemberSupervisor::isIsolated))
         .map(this::toMember)
-        .orElseThrow(
-            () ->
-                new IllegalStateException("no follower is running in this JVM; see members(int)"));
+        .orElseThrow(() ->
+            new IllegalStateException("no follower is running in this JVM; see members(int)"));
   }
 
   @Override

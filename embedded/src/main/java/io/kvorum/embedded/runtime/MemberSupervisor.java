@@ -105,13 +105,12 @@ final class MemberSupervisor implements Closeable {
         new ServerRunner(
             spec,
             threads,
-            configuration.andThen(
-                server -> {
-                  if (isAdded) {
-                    server.set("initial-cluster-state", "existing");
-                  }
-                  faults.ifPresent(server::hooks);
-                }),
+            configuration.andThen(server -> {
+              if (isAdded) {
+                server.set("initial-cluster-state", "existing");
+              }
+              faults.ifPresent(server::hooks);
+            }),
             failureListener);
     next.start();
     runner = Optional.of(next);
@@ -137,11 +136,10 @@ final class MemberSupervisor implements Closeable {
   }
 
   private void exit(Exit reason) {
-    runner.ifPresent(
-        current -> {
-          current.requestExit(reason);
-          current.awaitExit();
-        });
+    runner.ifPresent(current -> {
+      current.requestExit(reason);
+      current.awaitExit();
+    });
   }
 
   /// Stops the member for good. A temporary member crashes, because its data is about to be deleted

@@ -95,12 +95,11 @@ final class ServerRunner {
   /// start.
   void reportStartFailure() {
     var unused =
-        serving.whenComplete(
-            (server, error) -> {
-              if (error != null && exit.join() instanceof Exit.Failure) {
-                report(error);
-              }
-            });
+        serving.whenComplete((server, error) -> {
+          if (error != null && exit.join() instanceof Exit.Failure) {
+            report(error);
+          }
+        });
   }
 
   /// Ends the run, aborting the start if necessary. Does not block.

@@ -139,11 +139,10 @@ public final class TemporaryClusterBuilder implements TestCluster.Builder {
     for (String budget : List.of("storage", "read", "network")) {
       flags.put("kvorum-" + budget + "-memory-bytes", String.valueOf(BUDGET_BYTES));
     }
-    certificate.ifPresent(
-        files -> {
-          flags.put("cert-file", files.certificate().toString());
-          flags.put("key-file", files.key().toString());
-        });
+    certificate.ifPresent(files -> {
+      flags.put("cert-file", files.certificate().toString());
+      flags.put("key-file", files.key().toString());
+    });
     return flags;
   }
 }

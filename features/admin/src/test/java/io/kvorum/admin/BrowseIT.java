@@ -155,10 +155,9 @@ class BrowseIT {
         .extracting(call -> Calls.failureOf(call).getCode())
         .containsOnly(Status.Code.INVALID_ARGUMENT);
     assertThat(
-            Calls.failureOf(
-                    () ->
-                        admin.revisions(
-                            RevisionsRequest.newBuilder().addSelectors(revision(5)).build()))
+            Calls.failureOf(() ->
+                    admin.revisions(
+                        RevisionsRequest.newBuilder().addSelectors(revision(5)).build()))
                 .getCode())
         .isEqualTo(Status.Code.OUT_OF_RANGE);
   }

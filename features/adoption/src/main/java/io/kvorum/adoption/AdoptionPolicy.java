@@ -268,10 +268,9 @@ final class AdoptionPolicy {
         member.get().getLearner()
             ? self.getAppliedIndex() <= decision.getSource().getLastIndex()
             : decision.getVotersList().stream()
-                .anyMatch(
-                    voter ->
-                        voter.getMemberId() == self.getMemberId()
-                            && lastEntry(voter).equals(lastEntry(self)));
+                .anyMatch(voter ->
+                    voter.getMemberId() == self.getMemberId()
+                        && lastEntry(voter).equals(lastEntry(self)));
     if (!isAccountedFor || decision.getSource().getMemberId() == self.getMemberId()) {
       return new Step.Wait(
           "another member has already switched, and this directory has since been used by etcd or"

@@ -268,9 +268,8 @@ final class EtcdImporter implements AutoCloseable {
     // not, so the URLs that etcd published for it are left out.
     List<Member> members =
         decision.getMembership().getMembersList().stream()
-            .map(
-                member ->
-                    member.getId() == self ? member.toBuilder().clearClientUrls().build() : member)
+            .map(member ->
+                member.getId() == self ? member.toBuilder().clearClientUrls().build() : member)
             .toList();
     BootstrapInfo bootstrap =
         new BootstrapInfo(

@@ -65,9 +65,8 @@ final class EtcdMembership {
     if (!log.snapshot().voters().isEmpty() && appliedIndex <= log.last().index()) {
       members.keySet().retainAll(configured);
     }
-    members.replaceAll(
-        (id, member) ->
-            log.wasVoter(id, appliedIndex) ? member.toBuilder().setLearner(false).build() : member);
+    members.replaceAll((id, member) ->
+        log.wasVoter(id, appliedIndex) ? member.toBuilder().setLearner(false).build() : member);
     return ClusterState.withMembers(stored, List.copyOf(members.values()));
   }
 
@@ -75,10 +74,9 @@ final class EtcdMembership {
   /// checks that only when it applies the entry, so the WAL has rejected updates too.
   private static boolean isRejected(Member update, Collection<Member> members) {
     return members.stream()
-        .anyMatch(
-            other ->
-                other.getId() != update.getId()
-                    && !Collections.disjoint(other.getPeerUrlsList(), update.getPeerUrlsList()));
+        .anyMatch(other ->
+            other.getId() != update.getId()
+                && !Collections.disjoint(other.getPeerUrlsList(), update.getPeerUrlsList()));
   }
 
   private static void setPeerUrls(Map<Long, Member> members, Member source) {

@@ -46,11 +46,10 @@ final class ArchiveExtension implements MemberExtension {
 
   @Override
   public void start() {
-    config.ifPresent(
-        archive -> {
-          member.supervisor().start(scope -> startArchiver(archive, scope));
-          ArchiveMetrics.register(member.meters(), archive, () -> archiver);
-        });
+    config.ifPresent(archive -> {
+      member.supervisor().start(scope -> startArchiver(archive, scope));
+      ArchiveMetrics.register(member.meters(), archive, () -> archiver);
+    });
   }
 
   private void startArchiver(Archiver.Config archive, TaskScope scope) {
@@ -88,24 +87,22 @@ final class ArchiveExtension implements MemberExtension {
   @Override
   public void addHealth(HealthReport.Builder report) {
     HealthReport.Backups.Builder backups = report.getBackupsBuilder();
-    config.ifPresent(
-        it ->
-            backups
-                .setBaseIntervalMillis(it.schedule().maxInterval().toMillis())
-                .setIntervalMillis(it.interval().toMillis()));
+    config.ifPresent(it ->
+        backups
+            .setBaseIntervalMillis(it.schedule().maxInterval().toMillis())
+            .setIntervalMillis(it.interval().toMillis()));
     archiver.ifPresent(it -> describe(it, backups));
   }
 
   private void describe(Archiver archiver, HealthReport.Backups.Builder backups) {
     backups.setError(archiver.error()).setGap(archiver.recentGap().orElse(""));
     Optional<Archiver.Status> status = archiver.status();
-    status.ifPresent(
-        it ->
-            backups
-                .setArchiveAgeMillis(it.ageMillis())
-                .setRestorable(it.isRestorable())
-                .setArchivedRevision(it.revision())
-                .setTimeline(copyOf(archiver) + it.timeline()));
+    status.ifPresent(it ->
+        backups
+            .setArchiveAgeMillis(it.ageMillis())
+            .setRestorable(it.isRestorable())
+            .setArchivedRevision(it.revision())
+            .setTimeline(copyOf(archiver) + it.timeline()));
     status
         .flatMap(Archiver.Status::latestBase)
         .ifPresent(

@@ -148,10 +148,9 @@ public final class ArchiveReader {
     return plan.timeline().without(plan.base()).spans().reversed().stream()
         .filter(span -> span.first().revision() < plan.base().revision())
         .findFirst()
-        .map(
-            span ->
-                new ArchiveException(
-                    problem, Math.min(span.last().revision(), plan.base().revision() - 1)))
+        .map(span ->
+            new ArchiveException(
+                problem, Math.min(span.last().revision(), plan.base().revision() - 1)))
         .orElseGet(() -> new ArchiveException(problem));
   }
 

@@ -124,25 +124,23 @@ final class ArchiveWriter {
     ages.saveIfDue(now());
     runner.finishBackgroundWork();
     runner.runIfDue(listings, () -> session.isPresent() ? check(session.get()) : select());
-    session.ifPresent(
-        current -> {
-          if (config.interval().isPositive()) {
-            if (request.isPresent() && !hasRequestedSegment(current)) {
-              current.segments.requireIndex(request.get().index());
-              uploads.expedite();
-            }
-            runner.runIfDue(
-                uploads, () -> writeSegment(current) ? config.interval() : Duration.ZERO);
-          }
-          if (needsBase(current)) {
-            runner.startIfDue(
-                bases,
-                () -> {
-                  Base base = current.timeline.writeBase();
-                  return () -> onBase(current, base);
-                });
-          }
-        });
+    session.ifPresent(current -> {
+      if (config.interval().isPositive()) {
+        if (request.isPresent() && !hasRequestedSegment(current)) {
+          current.segments.requireIndex(request.get().index());
+          uploads.expedite();
+        }
+        runner.runIfDue(uploads, () -> writeSegment(current) ? config.interval() : Duration.ZERO);
+      }
+      if (needsBase(current)) {
+        runner.startIfDue(
+            bases,
+            () -> {
+              Base base = current.timeline.writeBase();
+              return () -> onBase(current, base);
+            });
+      }
+    });
     request.ifPresent(this::settle);
   }
 
@@ -217,9 +215,8 @@ final class ArchiveWriter {
         session =
             selector
                 .findOwn(selector.listCandidates())
-                .filter(
-                    it ->
-                        !it.segments().isEmpty() && it.lastIndex() < sources.store().appliedIndex())
+                .filter(it ->
+                    !it.segments().isEmpty() && it.lastIndex() < sources.store().appliedIndex())
                 .filter(it -> it.segments().getLast().content().keyId().equals(config.keyId()))
                 .map(this::newSession);
       }
@@ -423,15 +420,14 @@ final class ArchiveWriter {
   Archiver.WriterState state() {
     List<RetrySchedule> schedules = List.of(listings, uploads, bases, prunes);
     return new Archiver.WriterState(
-        session.map(
-            it ->
-                new Archiver.Progress(
-                    it.timeline.directory(),
-                    it.segments.last().map(Segment::revision),
-                    it.base,
-                    listings.error().isEmpty() ? it.verifiedNanos : OptionalLong.empty(),
-                    it.checkInterval,
-                    it.caughtUpNanos)),
+        session.map(it ->
+            new Archiver.Progress(
+                it.timeline.directory(),
+                it.segments.last().map(Segment::revision),
+                it.base,
+                listings.error().isEmpty() ? it.verifiedNanos : OptionalLong.empty(),
+                it.checkInterval,
+                it.caughtUpNanos)),
         errorOf(session.isPresent() ? schedules.stream() : Stream.of(listings)),
         schedules.stream().mapToLong(RetrySchedule::failures).sum(),
         lastGap);

@@ -87,15 +87,14 @@ final class Archiver {
       String safeName = URLEncoder.encode(name, StandardCharsets.UTF_8).replaceFirst("^\\.", "%2E");
       return store
           .directory()
-          .map(
-              root ->
-                  new Config(
-                      new DirectoryStore(root.resolve(safeName)),
-                      compression,
-                      encryption,
-                      interval,
-                      schedule,
-                      retention))
+          .map(root ->
+              new Config(
+                  new DirectoryStore(root.resolve(safeName)),
+                  compression,
+                  encryption,
+                  interval,
+                  schedule,
+                  retention))
           .orElse(this);
     }
   }

@@ -130,12 +130,8 @@ final class BaseAges {
     }
     String lines =
         firstListedNanos.entrySet().stream()
-            .map(
-                it ->
-                    it.getKey()
-                        + " "
-                        + Duration.ofNanos(nowNanos - it.getValue()).toMillis()
-                        + "\n")
+            .map(it ->
+                it.getKey() + " " + Duration.ofNanos(nowNanos - it.getValue()).toMillis() + "\n")
             .collect(Collectors.joining());
     Path next = file.resolveSibling(file.getFileName() + ".tmp");
     try {

@@ -100,12 +100,11 @@ final class SegmentEncoder {
         revision = change.keyValue().modRevision();
         latestMillis =
             Math.max(latestMillis, metadata.map(RevisionMetadata::timeMillis).orElse(0L));
-        metadata.ifPresent(
-            it ->
-                pending
-                    .setTimeMillis(it.timeMillis())
-                    .setUser(it.user())
-                    .setCause(SegmentRecord.Revision.Cause.valueOf(it.cause().name())));
+        metadata.ifPresent(it ->
+            pending
+                .setTimeMillis(it.timeMillis())
+                .setUser(it.user())
+                .setCause(SegmentRecord.Revision.Cause.valueOf(it.cause().name())));
       } else if (pendingBytes >= MAX_RECORD_BYTES) {
         SegmentRecord.Revision.Builder rest = pending.clone().clearEvents();
         pending.setMore(true);

@@ -70,16 +70,15 @@ record TimelineSelector(Archiver.Config config, Archiver.Sources sources) {
                 .thenComparing(Comparator.naturalOrder()));
     config
         .store()
-        .scanDirectories(
-            name -> {
-              if (name.matches(NAME) && name.startsWith(sources.incarnation().toString())) {
-                names.add(name);
-              }
-              if (names.size() > MAX_CANDIDATES) {
-                names.removeFirst();
-              }
-              return true;
-            });
+        .scanDirectories(name -> {
+          if (name.matches(NAME) && name.startsWith(sources.incarnation().toString())) {
+            names.add(name);
+          }
+          if (names.size() > MAX_CANDIDATES) {
+            names.removeFirst();
+          }
+          return true;
+        });
     return names;
   }
 
@@ -92,27 +91,25 @@ record TimelineSelector(Archiver.Config config, Archiver.Sources sources) {
         root.isEmpty()
             ? isUnencrypted(config.store())
             : new DirectoryStore(root.get())
-                .scanDirectories(
-                    member -> {
-                      Path copy = root.get().resolve(member);
-                      return !Files.isReadable(copy) || isUnencrypted(new DirectoryStore(copy));
-                    });
+                .scanDirectories(member -> {
+                  Path copy = root.get().resolve(member);
+                  return !Files.isReadable(copy) || isUnencrypted(new DirectoryStore(copy));
+                });
     if (!isUnencrypted) {
       throw new EncryptedException();
     }
   }
 
   private static boolean isUnencrypted(ObjectStore copy) throws IOException {
-    return copy.scanDirectories(
-        name ->
-            !name.matches(NAME)
-                || copy.scan(
-                    name + "/" + ArchiveObject.Base.DIRECTORY,
-                    "",
-                    item ->
-                        ArchiveObject.parse(item.name().substring(name.length() + 1))
-                            .filter(it -> it.content().isEncrypted())
-                            .isEmpty()));
+    return copy.scanDirectories(name ->
+        !name.matches(NAME)
+            || copy.scan(
+                name + "/" + ArchiveObject.Base.DIRECTORY,
+                "",
+                item ->
+                    ArchiveObject.parse(item.name().substring(name.length() + 1))
+                        .filter(it -> it.content().isEncrypted())
+                        .isEmpty()));
   }
 
   /// Lists the recent objects of a timeline.

@@ -62,9 +62,8 @@ class ArchiveFeatureIT {
       changed.launch(builder -> builder.set("archive-keep", "1"));
       changed.becomeLeader();
 
-      eventually(
-          () ->
-              assertThat(bases(copy)).filteredOn(it -> !before.contains(it)).hasSizeGreaterThan(2));
+      eventually(() ->
+          assertThat(bases(copy)).filteredOn(it -> !before.contains(it)).hasSizeGreaterThan(2));
       assertThat(bases(copy)).containsAll(before);
       eventually(() -> assertThat(other.metric("kvorum_cluster_settings_mismatch")).isOne());
       assertThat(changed.metric("kvorum_archive_pruning_suspended")).isOne();

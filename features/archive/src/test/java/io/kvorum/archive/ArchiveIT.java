@@ -101,13 +101,12 @@ class ArchiveIT implements ArchiveReader.Listener {
     return new ArchiveReader(
         bucket,
         ArchivedStore.DEFLATE,
-        Optional.of(
-            in -> {
-              if (in.read() != 'B') {
-                throw new IOException("only the key B is at hand");
-              }
-              return in;
-            }));
+        Optional.of(in -> {
+          if (in.read() != 'B') {
+            throw new IOException("only the key B is at hand");
+          }
+          return in;
+        }));
   }
 
   private <T> T restore(long revision, Function<ReadTxn, T> read) throws IOException {
@@ -233,10 +232,9 @@ class ArchiveIT implements ArchiveReader.Listener {
         case 3 -> member.isLeader = false;
         case 4, 5, 6 -> member.isLeader = true;
         case 7 ->
-            member.apply(
-                batch -> {
-                  var unused = batch.compact(batch.currentRevision());
-                });
+            member.apply(batch -> {
+              var unused = batch.compact(batch.currentRevision());
+            });
         default -> member.run(random.nextInt(5) / 4);
       }
     }
@@ -271,19 +269,18 @@ class ArchiveIT implements ArchiveReader.Listener {
     switch (random.nextInt(12)) {
       case 0 -> member.write("", txn -> txn.deleteRange(KeyRange.prefix(key)));
       case 1 ->
-          member.apply(
-              batch -> {
-                if (hasLease) {
-                  WriteTxn txn = batch.beginWrite();
-                  txn.deleteAttachedKeys(lease);
-                  txn.end();
-                  batch.removeLease(lease);
-                } else {
-                  batch.putLease(
-                      new LeaseRecord(
-                          lease, random.nextInt(100, 200), 0, member.store.appliedIndex() + 1));
-                }
-              });
+          member.apply(batch -> {
+            if (hasLease) {
+              WriteTxn txn = batch.beginWrite();
+              txn.deleteAttachedKeys(lease);
+              txn.end();
+              batch.removeLease(lease);
+            } else {
+              batch.putLease(
+                  new LeaseRecord(
+                      lease, random.nextInt(100, 200), 0, member.store.appliedIndex() + 1));
+            }
+          });
       case 2 ->
           member.write(
               "",
@@ -345,18 +342,16 @@ class ArchiveIT implements ArchiveReader.Listener {
   @Test
   void leaseAndUserCaughtOnlyByABase_restoredLater_areGone() throws IOException {
     ArchivedStore member = open(1, Duration.ofMinutes(10), 24);
-    member.apply(
-        batch -> {
-          batch.putLease(new LeaseRecord(7, 100, 0, 1));
-          batch.putAuth(bytes("alice"), bytes("user"));
-        });
+    member.apply(batch -> {
+      batch.putLease(new LeaseRecord(7, 100, 0, 1));
+      batch.putAuth(bytes("alice"), bytes("user"));
+    });
     long caught = member.put("k", "1");
     member.run(70);
-    member.apply(
-        batch -> {
-          batch.removeLease(7);
-          batch.removeAuth(bytes("alice"));
-        });
+    member.apply(batch -> {
+      batch.removeLease(7);
+      batch.removeAuth(bytes("alice"));
+    });
     long last = member.put("k", "2");
     var unused = member.archiver.stop();
     member.run(1);
@@ -370,17 +365,15 @@ class ArchiveIT implements ArchiveReader.Listener {
   void leaseAndUserCaughtOnlyByABase_nothingElseChanges_areGoneAtTheLatestPoint()
       throws IOException {
     ArchivedStore member = open(1, Duration.ofMinutes(10), 24);
-    member.apply(
-        batch -> {
-          batch.putLease(new LeaseRecord(7, 100, 0, 1));
-          batch.putAuth(bytes("alice"), bytes("user"));
-        });
+    member.apply(batch -> {
+      batch.putLease(new LeaseRecord(7, 100, 0, 1));
+      batch.putAuth(bytes("alice"), bytes("user"));
+    });
     member.run(70);
-    member.apply(
-        batch -> {
-          batch.removeLease(7);
-          batch.removeAuth(bytes("alice"));
-        });
+    member.apply(batch -> {
+      batch.removeLease(7);
+      batch.removeAuth(bytes("alice"));
+    });
     var unused = member.archiver.stop();
     member.run(1);
 
@@ -498,10 +491,9 @@ class ArchiveIT implements ArchiveReader.Listener {
     for (int i = 0; i < 20; i++) {
       member.put("k", "v".repeat(1 << 20));
     }
-    member.apply(
-        batch -> {
-          var unused = batch.compact(23);
-        });
+    member.apply(batch -> {
+      var unused = batch.compact(23);
+    });
     member.run(1);
     assertThat(member.store.undoWindow().startInSnapshots()).isEqualTo(3);
 
@@ -521,11 +513,10 @@ class ArchiveIT implements ArchiveReader.Listener {
     }
     assertThat(member.archiver.error()).endsWith("unreachable");
     assertThat(member.archiver.status().orElseThrow().ageMillis()).isGreaterThanOrEqualTo(10_000);
-    member.apply(
-        batch -> {
-          var unused = batch.compact(8);
-          batch.purge(8);
-        });
+    member.apply(batch -> {
+      var unused = batch.compact(8);
+      batch.purge(8);
+    });
     member.apply(batch -> {});
     bucket.fault = Fault.NONE;
     member.run(20);

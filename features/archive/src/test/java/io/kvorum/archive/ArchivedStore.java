@@ -254,17 +254,14 @@ final class ArchivedStore implements AutoCloseable {
   /// Returns the new revision.
   @CanIgnoreReturnValue
   long write(String user, Consumer<WriteTxn> command) {
-    apply(
-        batch -> {
-          WriteTxn txn =
-              batch.beginWrite(
-                  new RevisionMetadata(
-                      now().plus(proposerError).toEpochMilli(),
-                      user,
-                      RevisionMetadata.Cause.REQUEST));
-          command.accept(txn);
-          txn.end();
-        });
+    apply(batch -> {
+      WriteTxn txn =
+          batch.beginWrite(
+              new RevisionMetadata(
+                  now().plus(proposerError).toEpochMilli(), user, RevisionMetadata.Cause.REQUEST));
+      command.accept(txn);
+      txn.end();
+    });
     return store.currentRevision();
   }
 

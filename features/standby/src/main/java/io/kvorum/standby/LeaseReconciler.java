@@ -111,14 +111,13 @@ record LeaseReconciler(
   /// @param local TTLs on the standby by ID
   private void propose(Map<Long, Long> remote, Map<Long, Long> local) {
     Changes changes = new Changes(source.steps());
-    remote.forEach(
-        (id, ttlSeconds) -> {
-          if (id != 0 && ttlSeconds > 0 && !ttlSeconds.equals(local.get(id))) {
-            changes.grant(id, ttlSeconds);
-          } else if (ttlSeconds <= 0 && local.containsKey(id)) {
-            changes.revoke(id);
-          }
-        });
+    remote.forEach((id, ttlSeconds) -> {
+      if (id != 0 && ttlSeconds > 0 && !ttlSeconds.equals(local.get(id))) {
+        changes.grant(id, ttlSeconds);
+      } else if (ttlSeconds <= 0 && local.containsKey(id)) {
+        changes.revoke(id);
+      }
+    });
     changes.flush();
   }
 

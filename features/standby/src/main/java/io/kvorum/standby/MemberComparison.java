@@ -71,11 +71,9 @@ final class MemberComparison {
   boolean compare(Get page, long revision, List<KeyValue> expected) {
     List<Read> reads =
         remaining.stream()
-            .map(
-                it ->
-                    new Read(
-                        it,
-                        SourceCluster.requestPage(it.client(), page.revision(revision), expected)))
+            .map(it ->
+                new Read(
+                    it, SourceCluster.requestPage(it.client(), page.revision(revision), expected)))
             .toList();
     await(reads);
     if (reads.stream().anyMatch(MemberComparison::isCompacted) && !source.retains(revision)) {

@@ -69,21 +69,20 @@ final class SnapshotCheck {
         throw new StallException("the source has not finished a compaction");
       }
     }
-    contents.forEachEvent(
-        event -> {
-          steps.checkCurrent();
-          KeyValue kv = event.getKv();
-          capacity.check(kv);
-          if (event.getType() == Event.EventType.PUT) {
-            bytes += VERSION_OVERHEAD_BYTES + (long) kv.getKey().size() + kv.getValue().size();
-            if (kv.getLease() != 0 && kv.getModRevision() <= compacted) {
-              addLease(kv.getLease()); // loading the key recreates it if it has been revoked
-            }
-            if (replacesCopy && kv.getModRevision() <= compacted) {
-              checkDescendsFromCopy(kv);
-            }
-          }
-        });
+    contents.forEachEvent(event -> {
+      steps.checkCurrent();
+      KeyValue kv = event.getKv();
+      capacity.check(kv);
+      if (event.getType() == Event.EventType.PUT) {
+        bytes += VERSION_OVERHEAD_BYTES + (long) kv.getKey().size() + kv.getValue().size();
+        if (kv.getLease() != 0 && kv.getModRevision() <= compacted) {
+          addLease(kv.getLease()); // loading the key recreates it if it has been revoked
+        }
+        if (replacesCopy && kv.getModRevision() <= compacted) {
+          checkDescendsFromCopy(kv);
+        }
+      }
+    });
     if (replacesCopy
         && snapshot.getIncarnation().isEmpty()
         && !sharesKeyWithCopy

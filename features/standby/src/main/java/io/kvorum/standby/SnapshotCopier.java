@@ -61,28 +61,26 @@ final class SnapshotCopier {
 
   /// Downloads and checks a snapshot, and copies its users, leases, keys, and history.
   void copyAll() {
-    withSnapshot(
-        (contents, snapshot) -> {
-          new SnapshotCheck(environment.store(), environment.capacity(), steps)
-              .run(contents, snapshot);
-          copyAuth(contents); // first, so that the keys are never unprotected
-          LeaseReconciler.Changes leases = new LeaseReconciler.Changes(steps);
-          Set<Long> leaseIds = new HashSet<>();
-          contents.forEachLease(
-              0,
-              lease -> {
-                leaseIds.add(lease.id());
-                leases.grant(lease.id(), lease.ttlSeconds());
-              });
-          leases.flush();
-          KeyLoader keys =
-              new KeyLoader(snapshot, leaseIds, Math.max(1, contents.file().compactedRevision()));
-          contents.forEachEvent(keys::add);
-          keys.finish();
-          log.atInfo()
-              .addKeyValue("revision", snapshot.getRevision())
-              .log("copied the source's snapshot");
-        });
+    withSnapshot((contents, snapshot) -> {
+      new SnapshotCheck(environment.store(), environment.capacity(), steps).run(contents, snapshot);
+      copyAuth(contents); // first, so that the keys are never unprotected
+      LeaseReconciler.Changes leases = new LeaseReconciler.Changes(steps);
+      Set<Long> leaseIds = new HashSet<>();
+      contents.forEachLease(
+          0,
+          lease -> {
+            leaseIds.add(lease.id());
+            leases.grant(lease.id(), lease.ttlSeconds());
+          });
+      leases.flush();
+      KeyLoader keys =
+          new KeyLoader(snapshot, leaseIds, Math.max(1, contents.file().compactedRevision()));
+      contents.forEachEvent(keys::add);
+      keys.finish();
+      log.atInfo()
+          .addKeyValue("revision", snapshot.getRevision())
+          .log("copied the source's snapshot");
+    });
   }
 
   /// Returns whether the source and the standby have the same auth revision, and agree on whether

@@ -239,11 +239,10 @@ record SourceCluster(RpcClient client, StepProposer steps) implements AutoClosea
           client
               .maintenance()
               .withTimeout(SNAPSHOT_TIMEOUT)
-              .snapshot(
-                  message -> {
-                    idleNanos.set(0);
-                    append(message, out, directory);
-                  });
+              .snapshot(message -> {
+                idleNanos.set(0);
+                append(message, out, directory);
+              });
       while (steps.poll(done).isEmpty()) {
         if (idleNanos.addAndGet(StepProposer.POLL_INTERVAL.toNanos())
             > SNAPSHOT_IDLE_TIMEOUT.toNanos()) {

@@ -108,13 +108,12 @@ final class StandbyFixture {
 
   /// Repeats a request until the standby has carried it out, as `kvorum promote` does.
   static void advance(RpcClient standby, Action action, Phase target) {
-    eventually(
-        () -> {
-          if (status(standby).getPhase() != target) {
-            request(standby, action);
-          }
-          assertThat(status(standby).getPhase()).isEqualTo(target);
-        });
+    eventually(() -> {
+      if (status(standby).getPhase() != target) {
+        request(standby, action);
+      }
+      assertThat(status(standby).getPhase()).isEqualTo(target);
+    });
   }
 
   /// Returns the error of a verification, by whose end the standby has handled earlier requests.

@@ -177,9 +177,8 @@ class StandbyIT {
     member.stop();
     member.launch(builder -> builder.set("standby-auto-resync", "true"));
     fixture.awaitCaughtUp(standby);
-    eventually(
-        () ->
-            assertThat(status(standby).getVerifiedRevision()).isEqualTo(revision(fixture.primary)));
+    eventually(() ->
+        assertThat(status(standby).getVerifiedRevision()).isEqualTo(revision(fixture.primary)));
     assertThat(member.metric("kvorum_standby_phase{phase=\"following\"}")).isOne();
   }
 

@@ -112,16 +112,15 @@ class BackupRestoreIT {
 
   private static List<KeyValue> keyValues(ReadTxn txn, long revision) {
     return txn.range(RangeQuery.all(KeyRange.all()), revision).kvs().stream()
-        .map(
-            pair ->
-                KeyValue.newBuilder()
-                    .setKey(pair.key())
-                    .setValue(pair.value())
-                    .setCreateRevision(pair.createRevision())
-                    .setModRevision(pair.modRevision())
-                    .setVersion(pair.version())
-                    .setLease(pair.lease())
-                    .build())
+        .map(pair ->
+            KeyValue.newBuilder()
+                .setKey(pair.key())
+                .setValue(pair.value())
+                .setCreateRevision(pair.createRevision())
+                .setModRevision(pair.modRevision())
+                .setVersion(pair.version())
+                .setLease(pair.lease())
+                .build())
         .toList();
   }
 
@@ -491,12 +490,9 @@ class BackupRestoreIT {
     Files.writeString(log.resolve("restoring"), "17");
     Files.writeString(log.resolve("0000000000000001.segment"), "half");
 
-    assertThatThrownBy(
-            () ->
-                DataDirectory.open(
-                    data,
-                    Optional.of(log),
-                    () -> BootstrapInfo.forNewCluster("n1", CLUSTER, "token")))
+    assertThatThrownBy(() ->
+            DataDirectory.open(
+                data, Optional.of(log), () -> BootstrapInfo.forNewCluster("n1", CLUSTER, "token")))
         .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining("a restore was interrupted");
 

@@ -89,10 +89,9 @@ class BackupVerifierTest {
   void missingChange_verified_isRejectedWithItsPosition() throws Exception {
     TestBackup backup = new TestBackup(4096).putNewKey(2, "a", "").putNewKey(4, "b", "");
 
-    assertThatThrownBy(
-            () ->
-                BackupVerifier.verify(
-                    backup.writeTo(directory.resolve("backup")), DigestPolicy.REQUIRED))
+    assertThatThrownBy(() ->
+            BackupVerifier.verify(
+                backup.writeTo(directory.resolve("backup")), DigestPolicy.REQUIRED))
         .isInstanceOf(CorruptBackupException.class)
         .hasMessage("changes are missing or corrupt between revisions 2 and 4");
   }

@@ -51,26 +51,21 @@ class OnlineBackupSourceTest {
         MvccStore.open(
             directory.resolve("db"), StoreOptions.defaults().withNativeBudgetBytes(64L << 20));
     backups = new OnlineBackupSource(store, tempDir);
-    apply(
-        batch -> {
-          ClusterState.bootstrap(
-              batch,
-              List.of(
-                  Member.newBuilder().setId(1).setName("a").addPeerUrls("http://a:1").build(),
-                  Member.newBuilder()
-                      .setId(-2)
-                      .addPeerUrls("http://b:1")
-                      .setLearner(true)
-                      .build()));
-          batch.putMeta(
-              "cluster-version",
-              ClusterVersion.newBuilder()
-                  .setVersion(1)
-                  .setClusterVersion("3.7.0")
-                  .setFeatureLevel(1)
-                  .build()
-                  .toByteString());
-        });
+    apply(batch -> {
+      ClusterState.bootstrap(
+          batch,
+          List.of(
+              Member.newBuilder().setId(1).setName("a").addPeerUrls("http://a:1").build(),
+              Member.newBuilder().setId(-2).addPeerUrls("http://b:1").setLearner(true).build()));
+      batch.putMeta(
+          "cluster-version",
+          ClusterVersion.newBuilder()
+              .setVersion(1)
+              .setClusterVersion("3.7.0")
+              .setFeatureLevel(1)
+              .build()
+              .toByteString());
+    });
   }
 
   @AfterEach
@@ -86,12 +81,11 @@ class OnlineBackupSourceTest {
   }
 
   private void write(Consumer<WriteTxn> command) {
-    apply(
-        batch -> {
-          WriteTxn txn = batch.beginWrite();
-          command.accept(txn);
-          txn.end();
-        });
+    apply(batch -> {
+      WriteTxn txn = batch.beginWrite();
+      command.accept(txn);
+      txn.end();
+    });
   }
 
   private static ByteString bytes(String text) {
@@ -108,11 +102,10 @@ class OnlineBackupSourceTest {
 
   private static List<String> toStrings(List<Row> rows) {
     return rows.stream()
-        .map(
-            row ->
-                HexFormat.of().formatHex(row.key().toByteArray())
-                    + "="
-                    + HexFormat.of().formatHex(row.value().toByteArray()))
+        .map(row ->
+            HexFormat.of().formatHex(row.key().toByteArray())
+                + "="
+                + HexFormat.of().formatHex(row.value().toByteArray()))
         .toList();
   }
 
@@ -178,11 +171,10 @@ class OnlineBackupSourceTest {
     User user = User.newBuilder().setName(bytes("root")).setPassword(bytes("$2a$04$x")).build();
     AuthStatus status =
         AuthStatus.newBuilder().setVersion(1).setEnabled(true).setRevision(9).build();
-    apply(
-        batch -> {
-          batch.putAuth(AuthState.userKey("root"), user.toByteString());
-          batch.putAuth(AuthState.statusKey(), status.toByteString());
-        });
+    apply(batch -> {
+      batch.putAuth(AuthState.userKey("root"), user.toByteString());
+      batch.putAuth(AuthState.statusKey(), status.toByteString());
+    });
 
     Map<String, List<Row>> rows = backUpAndRead();
 
@@ -240,12 +232,11 @@ class OnlineBackupSourceTest {
   void target_aborts_stopsBackupAndCleansUp(int abortAfterBytes) {
     putLargeKeys();
     Collector target =
-        new Collector(
-            bytes -> {
-              if (bytes >= abortAfterBytes) {
-                throw new IOException("enough");
-              }
-            });
+        new Collector(bytes -> {
+          if (bytes >= abortAfterBytes) {
+            throw new IOException("enough");
+          }
+        });
 
     assertThatThrownBy(() -> backups.sendTo(target)).hasMessage("enough");
 
@@ -259,12 +250,11 @@ class OnlineBackupSourceTest {
 
     ByteString digest =
         backups.sendTo(
-            new Collector(
-                bytes -> {
-                  if (bytes > 0) {
-                    write(txn -> txn.put(bytes("k19"), bytes("later"), 0));
-                  }
-                }));
+            new Collector(bytes -> {
+              if (bytes > 0) {
+                write(txn -> txn.put(bytes("k19"), bytes("later"), 0));
+              }
+            }));
 
     assertThat(digest).isEqualTo(baseline);
   }

@@ -125,11 +125,10 @@ public final class TestBackup {
     pages.clear();
     pageCount = 2; // the meta pages
     NavigableMap<byte[], byte[]> roots = new TreeMap<>(Arrays::compareUnsigned);
-    buckets.forEach(
-        (name, rows) ->
-            roots.put(
-                name.getBytes(StandardCharsets.US_ASCII),
-                littleEndian(16).putLong(tree(rows)).array()));
+    buckets.forEach((name, rows) ->
+        roots.put(
+            name.getBytes(StandardCharsets.US_ASCII),
+            littleEndian(16).putLong(tree(rows)).array()));
     long root = leaves(roots, 1).getFirst().page();
     ByteArrayOutputStream file = new ByteArrayOutputStream();
     try {

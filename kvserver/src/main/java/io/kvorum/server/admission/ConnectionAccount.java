@@ -114,11 +114,10 @@ public final class ConnectionAccount {
     if (!token.equals(lastToken)) {
       verifier
           .get()
-          .ifPresent(
-              name -> {
-                authenticate(name);
-                lastToken = token;
-              });
+          .ifPresent(name -> {
+            authenticate(name);
+            lastToken = token;
+          });
     }
   }
 

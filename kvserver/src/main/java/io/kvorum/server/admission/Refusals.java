@@ -111,13 +111,12 @@ public final class Refusals {
   public synchronized List<Summary> summaries() {
     long nowNanos = nanoClock.getAsLong();
     return tallies.entrySet().stream()
-        .map(
-            entry ->
-                new Summary(
-                    entry.getKey(),
-                    entry.getValue().count,
-                    entry.getValue().lastTenant.toString(),
-                    Duration.ofNanos(nowNanos - entry.getValue().lastNanos)))
+        .map(entry ->
+            new Summary(
+                entry.getKey(),
+                entry.getValue().count,
+                entry.getValue().lastTenant.toString(),
+                Duration.ofNanos(nowNanos - entry.getValue().lastNanos)))
         .toList();
   }
 }

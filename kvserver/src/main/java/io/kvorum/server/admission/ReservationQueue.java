@@ -103,17 +103,16 @@ final class ReservationQueue {
   Reservation reserve(CallAccount call, long bytes, Runnable onGranted, Runnable onPreempted) {
     Reservation next =
         new Reservation(this, call, bytes, nanoClock.getAsLong(), onGranted, onPreempted);
-    update(
-        callbacks -> {
-          waiting.add(next);
-          if (victimRule.isHuge(bytes)) {
-            waitingHuge.add(next);
-          } else if (bytes == 0 || projectedConnectionBytes(next) <= unusedSpareBytes()) {
-            grant(next, callbacks);
-          } else {
-            next.entry = queue.add(next.client(), next);
-          }
-        });
+    update(callbacks -> {
+      waiting.add(next);
+      if (victimRule.isHuge(bytes)) {
+        waitingHuge.add(next);
+      } else if (bytes == 0 || projectedConnectionBytes(next) <= unusedSpareBytes()) {
+        grant(next, callbacks);
+      } else {
+        next.entry = queue.add(next.client(), next);
+      }
+    });
     return next;
   }
 
@@ -152,38 +151,36 @@ final class ReservationQueue {
   }
 
   void release(Reservation reservation) {
-    update(
-        callbacks -> {
-          revoke(reservation);
-          waiting.remove(reservation);
-          waitingHuge.remove(reservation);
-          if (reservation.entry != null) {
-            queue.remove(reservation.entry);
-            reservation.entry = null;
-          }
-        });
+    update(callbacks -> {
+      revoke(reservation);
+      waiting.remove(reservation);
+      waitingHuge.remove(reservation);
+      if (reservation.entry != null) {
+        queue.remove(reservation.entry);
+        reservation.entry = null;
+      }
+    });
   }
 
   /// Grants memory to the huge and starved messages that fit, records a refusal for each starved
   /// one that does not, and preempts reservations on behalf of waiting messages.
   void tick() {
     long nowNanos = nanoClock.getAsLong();
-    update(
-        callbacks -> {
-          for (Reservation next : List.copyOf(waiting)) {
-            if ((victimRule.isHuge(next.bytes) || isStarved(next, nowNanos)) && canGrant(next)) {
-              grant(next, callbacks);
-            } else if (isStarved(next, nowNanos) && !next.isReported) {
-              next.isReported = true;
-              ConnectionAccount connection = next.call.connection();
-              callbacks.add(() -> connection.recordRefusal(Refusals.Reason.STARVED));
-            }
-          }
-          int preemptions = 0;
-          while (preemptions < MAX_PREEMPTIONS_PER_TICK && preempt(nowNanos, callbacks)) {
-            preemptions++;
-          }
-        });
+    update(callbacks -> {
+      for (Reservation next : List.copyOf(waiting)) {
+        if ((victimRule.isHuge(next.bytes) || isStarved(next, nowNanos)) && canGrant(next)) {
+          grant(next, callbacks);
+        } else if (isStarved(next, nowNanos) && !next.isReported) {
+          next.isReported = true;
+          ConnectionAccount connection = next.call.connection();
+          callbacks.add(() -> connection.recordRefusal(Refusals.Reason.STARVED));
+        }
+      }
+      int preemptions = 0;
+      while (preemptions < MAX_PREEMPTIONS_PER_TICK && preempt(nowNanos, callbacks)) {
+        preemptions++;
+      }
+    });
   }
 
   private interface Change {

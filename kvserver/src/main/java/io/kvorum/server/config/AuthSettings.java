@@ -15,9 +15,8 @@ public final class AuthSettings {
           "auth-token",
           TEXT,
           "simple",
-          Comparison.by(
-              (setting, values) ->
-                  SettingDescriptions.ofTokens(values.get(AuthSettings.AUTH_TOKEN))),
+          Comparison.by((setting, values) ->
+              SettingDescriptions.ofTokens(values.get(AuthSettings.AUTH_TOKEN))),
           "Auth token type: `simple`, or `jwt` followed by options.");
   public static final Setting<Duration> AUTH_TOKEN_TTL =
       ROWS.add(

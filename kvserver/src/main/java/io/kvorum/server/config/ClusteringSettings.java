@@ -166,11 +166,10 @@ public final class ClusteringSettings {
           "auto-compaction-retention",
           TEXT.map(text -> text.isEmpty() ? "0" : text),
           "0",
-          Comparison.by(
-              (setting, values) ->
-                  SettingDescriptions.ofCompaction(
-                      values.get(AUTO_COMPACTION_MODE),
-                      values.get(ClusteringSettings.AUTO_COMPACTION_RETENTION))),
+          Comparison.by((setting, values) ->
+              SettingDescriptions.ofCompaction(
+                  values.get(AUTO_COMPACTION_MODE),
+                  values.get(ClusteringSettings.AUTO_COMPACTION_RETENTION))),
           "History to retain: a duration such as `8h`, or a number of revisions. 0 disables"
               + " auto-compaction.");
   public static final Setting<Integer> MAX_LEARNERS =

@@ -73,11 +73,10 @@ public record FeatureGates(NavigableMap<String, Boolean> states) {
   /// that are not explicitly overridden.
   private FeatureGates with(Map<String, Boolean> overrides) {
     NavigableMap<String, Boolean> merged = new TreeMap<>();
-    states.forEach(
-        (name, current) -> {
-          String group = stage(name).equals("BETA") ? ALL_BETA : ALL_ALPHA;
-          merged.put(name, overrides.getOrDefault(name, overrides.getOrDefault(group, current)));
-        });
+    states.forEach((name, current) -> {
+      String group = stage(name).equals("BETA") ? ALL_BETA : ALL_ALPHA;
+      merged.put(name, overrides.getOrDefault(name, overrides.getOrDefault(group, current)));
+    });
     return new FeatureGates(merged);
   }
 }

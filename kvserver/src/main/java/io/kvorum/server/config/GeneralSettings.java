@@ -71,33 +71,30 @@ public final class GeneralSettings {
           "listen-peer-urls",
           LISTEN_URLS.nonEmpty(),
           "http://localhost:2380",
-          Comparison.by(
-              (setting, values) ->
-                  SettingDescriptions.ofListeners(
-                      values.get(GeneralSettings.LISTEN_PEER_URLS),
-                      SecuritySettings.hasPeerTls(values))),
+          Comparison.by((setting, values) ->
+              SettingDescriptions.ofListeners(
+                  values.get(GeneralSettings.LISTEN_PEER_URLS),
+                  SecuritySettings.hasPeerTls(values))),
           "URLs to listen on for peer traffic. Hosts must be IP addresses or `localhost`.");
   public static final Setting<List<ListenUrl>> LISTEN_CLIENT_URLS =
       ROWS.add(
           "listen-client-urls",
           LISTEN_URLS.nonEmpty(),
           "http://localhost:2379",
-          Comparison.by(
-              (setting, values) ->
-                  SettingDescriptions.ofListeners(
-                      values.get(GeneralSettings.LISTEN_CLIENT_URLS),
-                      SecuritySettings.hasClientTls(values))),
+          Comparison.by((setting, values) ->
+              SettingDescriptions.ofListeners(
+                  values.get(GeneralSettings.LISTEN_CLIENT_URLS),
+                  SecuritySettings.hasClientTls(values))),
           "URLs to listen on for client traffic, both gRPC and HTTP.");
   public static final Setting<List<ListenUrl>> LISTEN_CLIENT_HTTP_URLS =
       ROWS.add(
           "listen-client-http-urls",
           LISTEN_URLS,
           "",
-          Comparison.by(
-              (setting, values) ->
-                  SettingDescriptions.ofListeners(
-                      values.get(GeneralSettings.LISTEN_CLIENT_HTTP_URLS),
-                      SecuritySettings.hasClientTls(values))),
+          Comparison.by((setting, values) ->
+              SettingDescriptions.ofListeners(
+                  values.get(GeneralSettings.LISTEN_CLIENT_HTTP_URLS),
+                  SecuritySettings.hasClientTls(values))),
           "URLs to listen on for HTTP only. If set, the client URLs serve only gRPC.");
   // The quota is compared because it limits the undo window.
   public static final Setting<Long> QUOTA_BACKEND_BYTES =

@@ -178,9 +178,8 @@ public final class SecuritySettings {
           "host-whitelist",
           LIST,
           "",
-          Comparison.by(
-              (setting, values) ->
-                  SettingDescriptions.ofAllowedHosts(values.get(SecuritySettings.HOST_WHITELIST))),
+          Comparison.by((setting, values) ->
+              SettingDescriptions.ofAllowedHosts(values.get(SecuritySettings.HOST_WHITELIST))),
           "Allowed host names for plaintext HTTP requests. `*` allows all. If unset, only web"
               + " pages are restricted, to `localhost`, IP addresses and advertised hosts.");
 

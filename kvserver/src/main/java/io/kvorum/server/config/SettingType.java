@@ -44,11 +44,10 @@ public record SettingType<T>(
   public static final SettingType<Integer> UINT32 =
       of(Syntax.UINT32, input -> toInt(parseLong(input)));
   public static final SettingType<Duration> MILLIS =
-      UINT.refine(
-          (input, millis) -> {
-            ConfigException.check(millis > 0, "--%s must be >0 (set to 0ms)", input.name());
-            return Duration.ofMillis(millis);
-          });
+      UINT.refine((input, millis) -> {
+        ConfigException.check(millis > 0, "--%s must be >0 (set to 0ms)", input.name());
+        return Duration.ofMillis(millis);
+      });
 
   /// A file or directory, which is absent if the text is empty.
   public static final SettingType<Optional<Path>> PATH =
@@ -96,12 +95,11 @@ public record SettingType<T>(
   ///
   /// @param requirement completes the error message, as in `must be even`
   public SettingType<T> check(Predicate<T> isValid, String requirement) {
-    return refine(
-        (input, value) -> {
-          ConfigException.check(
-              isValid.test(value), "--%s %s (set to %s)", input.name(), requirement, input.text());
-          return value;
-        });
+    return refine((input, value) -> {
+      ConfigException.check(
+          isValid.test(value), "--%s %s (set to %s)", input.name(), requirement, input.text());
+      return value;
+    });
   }
 
   /// Keeps the value out of the logs.
@@ -128,17 +126,16 @@ public record SettingType<T>(
 
   /// Replaces a shorter duration with `minimum`, and logs a warning.
   SettingType<Duration> raisedTo(Duration minimum) {
-    return refine(
-        (input, value) -> {
-          if (value instanceof Duration duration && duration.compareTo(minimum) >= 0) {
-            return duration;
-          }
-          log.atWarn()
-              .addKeyValue("flag", input.name())
-              .addKeyValue("minimum", minimum)
-              .log("raised a setting to its minimum");
-          return minimum;
-        });
+    return refine((input, value) -> {
+      if (value instanceof Duration duration && duration.compareTo(minimum) >= 0) {
+        return duration;
+      }
+      log.atWarn()
+          .addKeyValue("flag", input.name())
+          .addKeyValue("minimum", minimum)
+          .log("raised a setting to its minimum");
+      return minimum;
+    });
   }
 
   private static int signum(Object value) {

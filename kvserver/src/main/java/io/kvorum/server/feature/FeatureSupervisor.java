@@ -134,15 +134,14 @@ public final class FeatureSupervisor {
     boolean isRunning = !scope.isClosed.get();
     return lastFailure
         .filter(it -> !isRunning || isRecent(it))
-        .map(
-            it ->
-                HealthReport.FeatureFailure.newBuilder()
-                    .setFeature(feature)
-                    .setException(it.exception())
-                    .setCount(it.count())
-                    .setAgeMillis(age(it).toMillis())
-                    .setRestarted(isRunning)
-                    .build());
+        .map(it ->
+            HealthReport.FeatureFailure.newBuilder()
+                .setFeature(feature)
+                .setException(it.exception())
+                .setCount(it.count())
+                .setAgeMillis(age(it).toMillis())
+                .setRestarted(isRunning)
+                .build());
   }
 
   private boolean isRecent(Failure failure) {

@@ -89,10 +89,9 @@ public final class HealthReporter {
             HealthReport.parser(),
             request -> completedFuture(request.getBrief() ? briefReport() : report()));
     this.collection =
-        new SingleFlight<>(
-            () ->
-                callAll(HealthReportRequest.getDefaultInstance())
-                    .thenCompose(cluster -> addStatuses(cluster, prober)));
+        new SingleFlight<>(() ->
+            callAll(HealthReportRequest.getDefaultInstance())
+                .thenCompose(cluster -> addStatuses(cluster, prober)));
   }
 
   /// Called a few times per second, on the `clock` thread.
@@ -134,9 +133,8 @@ public final class HealthReporter {
     return prober
         .probe(
             cluster.unreachable().stream().filter(it -> !connected.contains(it.getId())).toList())
-        .thenApply(
-            statuses ->
-                new ClusterReport(cluster.observer(), cluster.members(), statuses, connected));
+        .thenApply(statuses ->
+            new ClusterReport(cluster.observer(), cluster.members(), statuses, connected));
   }
 
   private HealthReport briefReport() {
@@ -256,13 +254,12 @@ public final class HealthReporter {
 
   private Optional<HealthReport.Certificates> certificates(Tls tls) {
     return tls.expiry()
-        .map(
-            expiry ->
-                HealthReport.Certificates.newBuilder()
-                    .setEndpoint(tls.endpointType().toString())
-                    .setRemainingMillis(expiry.toEpochMilli() - sources.clock().millis())
-                    .setFilesInvalid(tls.hasInvalidFiles())
-                    .build());
+        .map(expiry ->
+            HealthReport.Certificates.newBuilder()
+                .setEndpoint(tls.endpointType().toString())
+                .setRemainingMillis(expiry.toEpochMilli() - sources.clock().millis())
+                .setFilesInvalid(tls.hasInvalidFiles())
+                .build());
   }
 
   private List<HealthReport.Listener> listeners() {

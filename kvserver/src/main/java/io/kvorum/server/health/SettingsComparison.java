@@ -20,11 +20,10 @@ public record SettingsComparison(List<Member> members) {
     /// Returns a phrase such as `100 on n1 and n2; 24 on n3`.
     public String describeValues() {
       return membersByValue.entrySet().stream()
-          .map(
-              it ->
-                  (it.getKey().isEmpty() ? "unset" : it.getKey())
-                      + " on "
-                      + Phrases.list(it.getValue().stream().sorted().toList()))
+          .map(it ->
+              (it.getKey().isEmpty() ? "unset" : it.getKey())
+                  + " on "
+                  + Phrases.list(it.getValue().stream().sorted().toList()))
           .collect(Collectors.joining("; "));
     }
   }

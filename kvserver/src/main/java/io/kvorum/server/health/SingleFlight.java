@@ -24,15 +24,14 @@ final class SingleFlight<T> {
     var unused =
         CompletableFuture.completedFuture(task)
             .thenCompose(Supplier::get)
-            .whenComplete(
-                (result, failure) -> {
-                  inFlight.set(null);
-                  if (failure == null) {
-                    shared.complete(result);
-                  } else {
-                    shared.completeExceptionally(failure);
-                  }
-                });
+            .whenComplete((result, failure) -> {
+              inFlight.set(null);
+              if (failure == null) {
+                shared.complete(result);
+              } else {
+                shared.completeExceptionally(failure);
+              }
+            });
     return shared;
   }
 }

@@ -33,12 +33,11 @@ public record StatusProber(TlsConfig tls, Executor executor) {
     Map<Long, ServerStatus> statuses = new ConcurrentHashMap<>();
     CountDownLatch pending = new CountDownLatch(members.size());
     for (Member member : members) {
-      executor.execute(
-          () -> {
-            StatusEndpoint.fetch(member.getPeerUrlsList(), TIMEOUT, tls)
-                .ifPresent(status -> statuses.put(member.getId(), status));
-            pending.countDown();
-          });
+      executor.execute(() -> {
+        StatusEndpoint.fetch(member.getPeerUrlsList(), TIMEOUT, tls)
+            .ifPresent(status -> statuses.put(member.getId(), status));
+        pending.countDown();
+      });
     }
     try {
       var unused = pending.await(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);

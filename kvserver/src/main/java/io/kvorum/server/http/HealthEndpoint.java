@@ -52,12 +52,11 @@ final class HealthEndpoint implements HttpExchange.Handler {
 
   static SimpleHttpResponse response(Optional<String> error) {
     return error
-        .map(
-            reason ->
-                SimpleHttpResponse.text(
-                    503,
-                    "{\"health\":\"false\",\"reason\":\"%s\"}\n"
-                        .formatted(reason.replace("\\", "\\\\").replace("\"", "\\\""))))
+        .map(reason ->
+            SimpleHttpResponse.text(
+                503,
+                "{\"health\":\"false\",\"reason\":\"%s\"}\n"
+                    .formatted(reason.replace("\\", "\\\\").replace("\"", "\\\""))))
         .orElseGet(() -> healthyResponse("{\"health\":\"true\",\"reason\":\"\"}"));
   }
 

@@ -48,15 +48,14 @@ final class MetricsEndpoint implements HttpExchange.Handler {
 
   private void renderIfIdle() {
     if (!pendingScrapes.isEmpty() && isRendering.compareAndSet(false, true)) {
-      renderExecutor.execute(
-          () -> {
-            try {
-              respondToPending();
-            } finally {
-              isRendering.set(false);
-              renderIfIdle();
-            }
-          });
+      renderExecutor.execute(() -> {
+        try {
+          respondToPending();
+        } finally {
+          isRendering.set(false);
+          renderIfIdle();
+        }
+      });
     }
   }
 

@@ -71,13 +71,11 @@ final class OriginPolicy {
   /// Returns the headers that let a page from another origin read the response, if it may.
   List<Header> corsHeaders(RequestHead request) {
     return allowedOrigin(request)
-        .map(
-            origin ->
-                List.of(
-                    new Header("access-control-allow-methods", "POST, GET, OPTIONS, PUT, DELETE"),
-                    new Header("access-control-allow-origin", origin),
-                    new Header(
-                        "access-control-allow-headers", "accept, content-type, authorization")))
+        .map(origin ->
+            List.of(
+                new Header("access-control-allow-methods", "POST, GET, OPTIONS, PUT, DELETE"),
+                new Header("access-control-allow-origin", origin),
+                new Header("access-control-allow-headers", "accept, content-type, authorization")))
         .orElse(List.of());
   }
 

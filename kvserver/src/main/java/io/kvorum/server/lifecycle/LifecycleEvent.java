@@ -55,11 +55,10 @@ public sealed interface LifecycleEvent {
       boolean isOutnumbered =
           !hasLeader && connectedVoters <= voters / 2 && !protocolMismatches.isEmpty();
       return rejection()
-          .or(
-              () ->
-                  isOutnumbered
-                      ? Optional.of(new ServerState.WaitingForQuorum(this))
-                      : Optional.empty());
+          .or(() ->
+              isOutnumbered
+                  ? Optional.of(new ServerState.WaitingForQuorum(this))
+                  : Optional.empty());
     }
 
     /// Returns why voters that are running may still not form a quorum, each with a leading

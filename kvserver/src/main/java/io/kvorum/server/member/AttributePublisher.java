@@ -102,22 +102,19 @@ public final class AttributePublisher {
     var unused =
         proposalTracker
             .propose("publish local member to cluster through raft", command)
-            .whenComplete(
-                (result, error) -> {
-                  ProposalFailure failure =
-                      error instanceof ProposalException e ? e.failure() : null;
-                  if (failure == null) {
-                    onApplied.run();
-                  } else if (failure instanceof ProposalFailure.StoppedBeforePropose
-                      || failure instanceof ProposalFailure.StoppedAfterPropose) {
-                    published.completeExceptionally(
-                        new StartupException("the member stopped before joining the cluster"));
-                  } else {
-                    backoff =
-                        failure instanceof ProposalFailure.NoLeader ? INITIAL_BACKOFF : backoff;
-                    retryLater(original, onApplied);
-                  }
-                });
+            .whenComplete((result, error) -> {
+              ProposalFailure failure = error instanceof ProposalException e ? e.failure() : null;
+              if (failure == null) {
+                onApplied.run();
+              } else if (failure instanceof ProposalFailure.StoppedBeforePropose
+                  || failure instanceof ProposalFailure.StoppedAfterPropose) {
+                published.completeExceptionally(
+                    new StartupException("the member stopped before joining the cluster"));
+              } else {
+                backoff = failure instanceof ProposalFailure.NoLeader ? INITIAL_BACKOFF : backoff;
+                retryLater(original, onApplied);
+              }
+            });
   }
 
   /// Resubmits the command after a backoff. The failed attempt might still commit, but the command

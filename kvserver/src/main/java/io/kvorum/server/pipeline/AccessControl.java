@@ -224,13 +224,12 @@ public final class AccessControl {
       RequiredAccess access,
       Executor loop,
       Consumer<Optional<AuthError>> onResult) {
-    executor.execute(
-        () -> {
-          if (!CallAccount.current().isFinished()) {
-            Optional<AuthError> rejection = authorize(access);
-            loop.execute(() -> onResult.accept(rejection));
-          }
-        });
+    executor.execute(() -> {
+      if (!CallAccount.current().isFinished()) {
+        Optional<AuthError> rejection = authorize(access);
+        loop.execute(() -> onResult.accept(rejection));
+      }
+    });
   }
 
   /// Returns whether the queries currently read only a few keys in total, all of them in memory.

@@ -35,11 +35,10 @@ final class HeapSizeEstimator {
     this.maxDepth = maxDepth;
     this.isFlat =
         root.getFields().stream()
-            .noneMatch(
-                field ->
-                    field.isRepeated()
-                        || field.getType() == FieldDescriptor.Type.MESSAGE
-                        || field.getType() == FieldDescriptor.Type.STRING);
+            .noneMatch(field ->
+                field.isRepeated()
+                    || field.getType() == FieldDescriptor.Type.MESSAGE
+                    || field.getType() == FieldDescriptor.Type.STRING);
   }
 
   /// Returns the estimate, excluding `encoded` itself.

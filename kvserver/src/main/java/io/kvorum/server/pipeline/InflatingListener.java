@@ -62,13 +62,12 @@ final class InflatingListener<ReqT> extends SimpleForwardingServerCallListener<D
     // The event loop limits a connection's time while it reads from the socket. A few compressed
     // kilobytes can expand to megabytes, so handling the result has to count toward that limit too.
     Executor timeSliced = Context.current().fixedContextExecutor(CallStream.ofCurrentCall()::defer);
-    executor.execute(
-        () -> {
-          if (!CallAccount.current().isFinished()) {
-            Decoded<ReqT> message = inflate.get();
-            loop.execute(() -> timeSliced.execute(() -> deliver(message)));
-          }
-        });
+    executor.execute(() -> {
+      if (!CallAccount.current().isFinished()) {
+        Decoded<ReqT> message = inflate.get();
+        loop.execute(() -> timeSliced.execute(() -> deliver(message)));
+      }
+    });
   }
 
   /// The handler may request another message, which gRPC delivers reentrantly. An event therefore

@@ -71,11 +71,10 @@ final class QuotaEnforcer implements WriteExecutor.Submitter {
       loop.execute(() -> callback.onApplied(NO_SPACE));
     } else if (StorageQuota.retainsValues(command)) {
       try {
-        reads.execute(
-            () -> {
-              long retained = StorageQuota.retainedBytes(command, valueSizes);
-              reserveAndSubmit(cost + retained, principal, command, loop, callback);
-            });
+        reads.execute(() -> {
+          long retained = StorageQuota.retainedBytes(command, valueSizes);
+          reserveAndSubmit(cost + retained, principal, command, loop, callback);
+        });
       } catch (RejectedExecutionException e) {
         loop.execute(() -> callback.onFailed(new ProposalFailure.StoppedBeforePropose()));
       }

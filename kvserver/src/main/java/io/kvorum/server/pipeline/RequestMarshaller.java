@@ -61,17 +61,15 @@ final class RequestMarshaller implements MethodDescriptor.Marshaller<Decoded<Mes
   }
 
   private Decoded<Message> deferDecompression(ByteString compressed, CallAccount account) {
-    return new Decoded.Compressed<>(
-        () ->
-            tryDecode(
-                () -> {
-                  try (InputStream gzipStream = new BoundedGzipInputStream(compressed.newInput())) {
-                    ByteString bytes = readAll(gzipStream, account);
-                    return decode(bytes, bytes.size(), account);
-                  } finally {
-                    account.charge(-compressed.size());
-                  }
-                }));
+    return new Decoded.Compressed<>(() ->
+        tryDecode(() -> {
+          try (InputStream gzipStream = new BoundedGzipInputStream(compressed.newInput())) {
+            ByteString bytes = readAll(gzipStream, account);
+            return decode(bytes, bytes.size(), account);
+          } finally {
+            account.charge(-compressed.size());
+          }
+        }));
   }
 
   /// @param chargedBytes the amount already charged for `bytes`

@@ -116,15 +116,14 @@ final class RequestSpans {
 
   private static String firstType(List<RequestOp> operations) {
     return operations.stream()
-        .map(
-            operation ->
-                switch (operation.getRequestCase()) {
-                  case REQUEST_PUT -> "put";
-                  case REQUEST_RANGE -> "range";
-                  case REQUEST_DELETE_RANGE -> "delete_range";
-                  case REQUEST_TXN -> "txn";
-                  case REQUEST_NOT_SET -> "";
-                })
+        .map(operation ->
+            switch (operation.getRequestCase()) {
+              case REQUEST_PUT -> "put";
+              case REQUEST_RANGE -> "range";
+              case REQUEST_DELETE_RANGE -> "delete_range";
+              case REQUEST_TXN -> "txn";
+              case REQUEST_NOT_SET -> "";
+            })
         .filter(type -> !type.isEmpty())
         .findFirst()
         .orElse("");

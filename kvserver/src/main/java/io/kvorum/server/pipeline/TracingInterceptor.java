@@ -182,14 +182,13 @@ public final class TracingInterceptor implements ServerInterceptor, AutoCloseabl
         if (message instanceof Decoded.Message(var request, var chargedBytes)) {
           RequestSpans.of(method, request, name -> childSpan(span, name))
               .map(SpanBuilder::startSpan)
-              .ifPresent(
-                  child -> {
-                    if (request instanceof WatchRequest) {
-                      child.end(); // a watcher can live for months, and open spans are not exported
-                    } else {
-                      callSpans.requests().add(child);
-                    }
-                  });
+              .ifPresent(child -> {
+                if (request instanceof WatchRequest) {
+                  child.end(); // a watcher can live for months, and open spans are not exported
+                } else {
+                  callSpans.requests().add(child);
+                }
+              });
         }
         super.onMessage(message);
       }

@@ -58,13 +58,12 @@ public abstract class ResponseStream {
   /// Ends the call even if its client is not reading, unless it has finished. Thread-safe.
   public final void interrupt(Interruption cause) {
     loop()
-        .execute(
-            () -> {
-              if (!isFinished()) {
-                account().recordRefusal(cause.reason);
-                abort(toClientStatus(cause.status()));
-              }
-            });
+        .execute(() -> {
+          if (!isFinished()) {
+            account().recordRefusal(cause.reason);
+            abort(toClientStatus(cause.status()));
+          }
+        });
   }
 
   /// Ends the call, because what it holds is needed for other clients. Thread-safe.

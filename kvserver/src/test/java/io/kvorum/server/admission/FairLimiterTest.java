@@ -82,11 +82,10 @@ class FairLimiterTest {
   void twiceTheCapacity_onceACallIsLate_newestGoFirstUntilTheBacklogIsGone() {
     submit(heavy, "running", 100);
     List.of("late", "a", "b", "c")
-        .forEach(
-            name -> {
-              submit(heavy, name, 100);
-              clock.advance(Duration.ofMillis(1_750));
-            });
+        .forEach(name -> {
+          submit(heavy, name, 100);
+          clock.advance(Duration.ofMillis(1_750));
+        });
 
     for (int i = 0; i < 3; i++) {
       limiter.release(100);

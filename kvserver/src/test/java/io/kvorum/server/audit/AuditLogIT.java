@@ -142,10 +142,9 @@ class AuditLogIT {
 
     log.close();
 
-    await(
-        () ->
-            Thread.getAllStackTraces().keySet().stream()
-                .noneMatch(thread -> thread.getName().startsWith("audit")));
+    await(() ->
+        Thread.getAllStackTraces().keySet().stream()
+            .noneMatch(thread -> thread.getName().startsWith("audit")));
   }
 
   @Test
@@ -157,9 +156,8 @@ class AuditLogIT {
 
       Files.delete(file);
 
-      await(
-          () ->
-              AuditLines.read(file).stream().mapToLong(AuditLogIT::weight).sum() == FLOOD_RECORDS);
+      await(() ->
+          AuditLines.read(file).stream().mapToLong(AuditLogIT::weight).sum() == FLOOD_RECORDS);
     }
   }
 

@@ -57,11 +57,10 @@ class FeatureSupervisorTest {
   @MethodSource("bugs")
   void task_throws_stopsTheOtherTasksButNotTheMember(Throwable bug) {
     List<Long> ticks = new ArrayList<>();
-    supervisor.start(
-        scope -> {
-          scope.onTick(ticks::add);
-          scope.executor().execute(() -> raise(bug));
-        });
+    supervisor.start(scope -> {
+      scope.onTick(ticks::add);
+      scope.executor().execute(() -> raise(bug));
+    });
 
     await()
         .atMost(Duration.ofMinutes(1))
@@ -93,11 +92,10 @@ class FeatureSupervisorTest {
 
   @Test
   void work_alwaysFails_isRestartedWithBackoff() {
-    supervisor.start(
-        scope -> {
-          recordStart();
-          throw new IllegalStateException();
-        });
+    supervisor.start(scope -> {
+      recordStart();
+      throw new IllegalStateException();
+    });
 
     pass(200);
 
@@ -121,19 +119,17 @@ class FeatureSupervisorTest {
   void failure_anotherTaskStillRuns_restartsOnlyOnceThatHasReturned() throws Exception {
     CountDownLatch running = new CountDownLatch(1);
     Semaphore release = new Semaphore(0);
-    supervisor.start(
-        scope -> {
-          recordStart();
-          if (startSeconds.size() == 1) {
-            scope
-                .executor()
-                .execute(
-                    () -> {
-                      running.countDown();
-                      release.acquireUninterruptibly();
-                    });
-          }
-        });
+    supervisor.start(scope -> {
+      recordStart();
+      if (startSeconds.size() == 1) {
+        scope
+            .executor()
+            .execute(() -> {
+              running.countDown();
+              release.acquireUninterruptibly();
+            });
+      }
+    });
     running.await();
 
     supervisor.run(() -> raise(new IllegalStateException()));
@@ -143,11 +139,10 @@ class FeatureSupervisorTest {
     release.release();
     await()
         .atMost(Duration.ofMinutes(1))
-        .untilAsserted(
-            () -> {
-              pass(1);
-              assertThat(startSeconds).hasSize(2);
-            });
+        .untilAsserted(() -> {
+          pass(1);
+          assertThat(startSeconds).hasSize(2);
+        });
   }
 
   @Test

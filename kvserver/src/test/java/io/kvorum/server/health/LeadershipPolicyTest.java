@@ -50,11 +50,10 @@ class LeadershipPolicyTest {
   }
 
   private void elect(int leader, int term) {
-    reports.forEach(
-        (id, report) -> {
-          report.getHealthBuilder().setRole(id == leader ? Role.LEADER : Role.FOLLOWER);
-          report.getRaftBuilder().setLeaderId(leader).setTerm(term);
-        });
+    reports.forEach((id, report) -> {
+      report.getHealthBuilder().setRole(id == leader ? Role.LEADER : Role.FOLLOWER);
+      report.getRaftBuilder().setLeaderId(leader).setTerm(term);
+    });
   }
 
   /// Polls up to, but excluding, the second `end`, and returns the attempts as `n3@10`.

@@ -10,11 +10,10 @@ import org.junit.jupiter.api.Test;
 class SingleFlightTest {
   private final List<CompletableFuture<String>> runs = new ArrayList<>();
   private final SingleFlight<String> flight =
-      new SingleFlight<>(
-          () -> {
-            runs.add(new CompletableFuture<>());
-            return runs.getLast();
-          });
+      new SingleFlight<>(() -> {
+        runs.add(new CompletableFuture<>());
+        return runs.getLast();
+      });
 
   @Test
   void taskInFlight_secondCaller_sharesItsResult() {

@@ -311,16 +311,15 @@ public final class ApiServerFixture implements AutoCloseable {
     Map<String, ByteString> clusterMeta = new TreeMap<>();
     clusterMeta.put("alarms", raised.build().toByteString());
     clusterMeta.put("membership", membership.build().toByteString());
-    version.ifPresent(
-        reached ->
-            clusterMeta.put(
-                "cluster-version",
-                ClusterVersion.newBuilder()
-                    .setVersion(1)
-                    .setClusterVersion(reached)
-                    .setFeatureLevel(1)
-                    .build()
-                    .toByteString()));
+    version.ifPresent(reached ->
+        clusterMeta.put(
+            "cluster-version",
+            ClusterVersion.newBuilder()
+                .setVersion(1)
+                .setClusterVersion(reached)
+                .setFeatureLevel(1)
+                .build()
+                .toByteString()));
     return ClusterState.load(fact -> Optional.ofNullable(clusterMeta.get(fact)));
   }
 
@@ -411,12 +410,11 @@ public final class ApiServerFixture implements AutoCloseable {
       Executor loop,
       LinearizableReads.Requirement requirement,
       LinearizableReads.Callback callback) {
-    loop.execute(
-        () -> {
-          readIndexRequests.incrementAndGet();
-          applyBeforeReads.run();
-          readFailure.ifPresentOrElse(callback::onFailure, callback::onReadReady);
-        });
+    loop.execute(() -> {
+      readIndexRequests.incrementAndGet();
+      applyBeforeReads.run();
+      readFailure.ifPresentOrElse(callback::onFailure, callback::onReadReady);
+    });
   }
 
   public void failReads(ReadFailure failure) {
@@ -457,12 +455,11 @@ public final class ApiServerFixture implements AutoCloseable {
   }
 
   public long write(Consumer<WriteTxn> command) {
-    apply(
-        batch -> {
-          WriteTxn txn = batch.beginWrite();
-          command.accept(txn);
-          txn.end();
-        });
+    apply(batch -> {
+      WriteTxn txn = batch.beginWrite();
+      command.accept(txn);
+      txn.end();
+    });
     return store.currentRevision();
   }
 
@@ -477,12 +474,11 @@ public final class ApiServerFixture implements AutoCloseable {
   /// Grants a lease, attaches the keys and returns their revision.
   public long lease(long id, String... keys) {
     apply(batch -> batch.putLease(new LeaseRecord(id, 60, 60_000, 1)));
-    return write(
-        txn -> {
-          for (String key : keys) {
-            txn.put(ByteString.copyFromUtf8(key), ByteString.EMPTY, id);
-          }
-        });
+    return write(txn -> {
+      for (String key : keys) {
+        txn.put(ByteString.copyFromUtf8(key), ByteString.EMPTY, id);
+      }
+    });
   }
 
   public void compact(long revision) {
@@ -493,11 +489,10 @@ public final class ApiServerFixture implements AutoCloseable {
   public void awaitRangeThreads() {
     CountDownLatch all = new CountDownLatch(4);
     for (int i = 0; i < 4; i++) {
-      threads.execute(
-          () -> {
-            all.countDown();
-            await(all);
-          });
+      threads.execute(() -> {
+        all.countDown();
+        await(all);
+      });
     }
     await(all);
   }
@@ -514,11 +509,10 @@ public final class ApiServerFixture implements AutoCloseable {
     beforeBulkReads =
         () -> beforeBulkReads = () -> CompletableFuture.runAsync(action, actions::add).join();
     CompletableFuture<T> result = CompletableFuture.supplyAsync(call, Thread::startVirtualThread);
-    Calls.await(
-        () -> {
-          Optional.ofNullable(actions.poll()).ifPresent(Runnable::run);
-          return result.isDone();
-        });
+    Calls.await(() -> {
+      Optional.ofNullable(actions.poll()).ifPresent(Runnable::run);
+      return result.isDone();
+    });
     beforeBulkReads = () -> {};
     return result.join();
   }

@@ -45,12 +45,10 @@ class CallValidationInterceptorTest {
   @Test
   void clientApiVersionThatIsNotUtf8_checked_closesTheCall() {
     assertThat(statusFor(VERSION, NOT_UTF8))
-        .hasValueSatisfying(
-            status -> {
-              assertThat(status.getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
-              assertThat(status.getDescription())
-                  .isEqualTo("etcdserver: invalid client api version");
-            });
+        .hasValueSatisfying(status -> {
+          assertThat(status.getCode()).isEqualTo(Status.Code.INVALID_ARGUMENT);
+          assertThat(status.getDescription()).isEqualTo("etcdserver: invalid client api version");
+        });
   }
 
   @Test

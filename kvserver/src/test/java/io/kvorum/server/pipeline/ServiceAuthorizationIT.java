@@ -106,23 +106,21 @@ class ServiceAuthorizationIT {
 
     assertThat(alice.txn(allowed.build()).getSucceeded()).as("a exists").isFalse();
     assertThat(
-            Calls.failureOf(
-                    () ->
-                        alice.txn(
-                            allowed
-                                .clone()
-                                .addCompare(Compare.newBuilder().setKey(bytes("d")))
-                                .build()))
+            Calls.failureOf(() ->
+                    alice.txn(
+                        allowed
+                            .clone()
+                            .addCompare(Compare.newBuilder().setKey(bytes("d")))
+                            .build()))
                 .getCode())
         .isEqualTo(DENIED);
     assertThat(
-            Calls.failureOf(
-                    () ->
-                        alice.txn(
-                            allowed
-                                .clone()
-                                .addFailure(RequestOp.newBuilder().setRequestRange(range("d", "")))
-                                .build()))
+            Calls.failureOf(() ->
+                    alice.txn(
+                        allowed
+                            .clone()
+                            .addFailure(RequestOp.newBuilder().setRequestRange(range("d", "")))
+                            .build()))
                 .getCode())
         .isEqualTo(DENIED);
   }
@@ -163,10 +161,9 @@ class ServiceAuthorizationIT {
     int before = fixture.readIndexRequests.get();
 
     Status status =
-        Calls.failureOf(
-            () ->
-                kv.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(metadata))
-                    .range(range("a", "").toBuilder().setSerializable(true).build()));
+        Calls.failureOf(() ->
+            kv.withInterceptors(MetadataUtils.newAttachHeadersInterceptor(metadata))
+                .range(range("a", "").toBuilder().setSerializable(true).build()));
 
     assertThat(status.getDescription()).isEqualTo("etcdserver: invalid auth token");
     assertThat(fixture.readIndexRequests).as("one wait, and no read").hasValue(before + 1);
@@ -187,9 +184,8 @@ class ServiceAuthorizationIT {
     var maintenance = MaintenanceGrpc.newBlockingStub(fixture.channel());
 
     assertThat(
-            Calls.failureOf(
-                    () ->
-                        fixture.as("alice", maintenance).hashKV(HashKVRequest.getDefaultInstance()))
+            Calls.failureOf(() ->
+                    fixture.as("alice", maintenance).hashKV(HashKVRequest.getDefaultInstance()))
                 .getCode())
         .isEqualTo(DENIED);
     assertThat(fixture.as("root", maintenance).hashKV(HashKVRequest.getDefaultInstance()).getHash())

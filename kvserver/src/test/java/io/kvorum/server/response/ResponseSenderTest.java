@@ -69,11 +69,10 @@ class ResponseSenderTest {
   void lastBytesAreSent_readinessIsReportedBeforeTheQueuedTasks() {
     List<String> events = new ArrayList<>();
     stream.onReady = () -> events.add("ready");
-    stream.sender.send(
-        piece -> {
-          piece.afterSent(() -> stream.loop().execute(() -> events.add("task")));
-          return new BytesSource(40_000, 1).read(piece);
-        });
+    stream.sender.send(piece -> {
+      piece.afterSent(() -> stream.loop().execute(() -> events.add("task")));
+      return new BytesSource(40_000, 1).read(piece);
+    });
 
     assertThat(stream.readMessages()).hasSize(1);
 
@@ -119,11 +118,10 @@ class ResponseSenderTest {
   void sourceFailsWithinTheResponseToAWrite_callIsAbortedAndSaysThatItTookEffect() {
     stream.markApplied();
     BytesSource start = new BytesSource(3 * MIB, 1);
-    stream.sender.send(
-        piece ->
-            start.reads == 0
-                ? start.read(piece)
-                : CompletableFuture.failedFuture(Status.OUT_OF_RANGE.asException()));
+    stream.sender.send(piece ->
+        start.reads == 0
+            ? start.read(piece)
+            : CompletableFuture.failedFuture(Status.OUT_OF_RANGE.asException()));
 
     while (stream.readBuffer()) {}
 

@@ -78,21 +78,19 @@ final class AsyncHistoryReader {
   /// @param readers the number of groups on this loop that need a read, including this one
   void read(
       RangeSet keys, long fromRevision, int readers, Executor loop, Consumer<ReadResult> callback) {
-    workers.execute(
-        () -> {
-          backOff(readers);
-          if (!closed) {
-            long currentRevision = historySource.currentRevision();
-            ReadResult readResult = read(keys, fromRevision);
-            long submittedNanos = nanoClock.getAsLong();
-            loop.execute(
-                () -> {
-                  long lagNanos = nanoClock.getAsLong() - submittedNanos;
-                  lastStats = new SliceStats(readResult.revisions(), currentRevision, lagNanos);
-                  callback.accept(readResult);
-                });
-          }
+    workers.execute(() -> {
+      backOff(readers);
+      if (!closed) {
+        long currentRevision = historySource.currentRevision();
+        ReadResult readResult = read(keys, fromRevision);
+        long submittedNanos = nanoClock.getAsLong();
+        loop.execute(() -> {
+          long lagNanos = nanoClock.getAsLong() - submittedNanos;
+          lastStats = new SliceStats(readResult.revisions(), currentRevision, lagNanos);
+          callback.accept(readResult);
         });
+      }
+    });
   }
 
   private void backOff(int readers) {
@@ -119,22 +117,21 @@ final class AsyncHistoryReader {
   /// Feeds every event in the revision to `pass`, then invokes `callback` on the event loop with
   /// the compacted revision if the revision has been compacted, or empty otherwise.
   void runSizingPass(SizingPass pass, Executor loop, Consumer<OptionalLong> callback) {
-    workers.execute(
-        () -> {
-          switch (historySource.open(pass.revision(), pass.prevKvMode())) {
-            case HistorySource.OpenResult.Changes(var next, var close, var unused) -> {
-              for (Optional<Change> change = next.get();
-                  change.isPresent() && !closed;
-                  change = next.get()) {
-                pass.add(EncodedEvent.of(change.get()));
-              }
-              close.run();
-              dispatch(OptionalLong.empty(), loop, callback);
-            }
-            case HistorySource.OpenResult.Compacted(long compactedRevision) ->
-                dispatch(OptionalLong.of(compactedRevision), loop, callback);
+    workers.execute(() -> {
+      switch (historySource.open(pass.revision(), pass.prevKvMode())) {
+        case HistorySource.OpenResult.Changes(var next, var close, var unused) -> {
+          for (Optional<Change> change = next.get();
+              change.isPresent() && !closed;
+              change = next.get()) {
+            pass.add(EncodedEvent.of(change.get()));
           }
-        });
+          close.run();
+          dispatch(OptionalLong.empty(), loop, callback);
+        }
+        case HistorySource.OpenResult.Compacted(long compactedRevision) ->
+            dispatch(OptionalLong.of(compactedRevision), loop, callback);
+      }
+    });
   }
 
   private <T> void dispatch(T result, Executor loop, Consumer<T> callback) {
@@ -169,36 +166,35 @@ final class AsyncHistoryReader {
         match.watcher().recipientAt(match.revision()).withPrevKv()
             ? PrevKvMode.INCLUDE
             : PrevKvMode.OMIT;
-    workers.execute(
-        () -> {
-          switch (historySource.open(match.revision(), prevKvMode)) {
-            case HistorySource.OpenResult.Changes changes
-                when changes.isCompactedRevision() && prevKvMode == PrevKvMode.INCLUDE -> {
-              changes.close().run();
-              dispatch(new OpenResult.SizeOutdated(), loop, callback);
-            }
-            case HistorySource.OpenResult.Changes changes -> {
-              ChunkedEventReader events =
-                  new ChunkedEventReader(
-                      match,
-                      changes,
-                      chunkBytes,
-                      workers,
-                      loop,
-                      closedReader -> {
-                        open.remove(closedReader);
-                        onClosed.run();
-                      });
-              open.add(events);
-              if (closed) {
-                events.release();
-              }
-              dispatch(new OpenResult.Opened(events), loop, callback);
-            }
-            case HistorySource.OpenResult.Compacted(long compactedRevision) ->
-                dispatch(new OpenResult.Compacted(compactedRevision), loop, callback);
+    workers.execute(() -> {
+      switch (historySource.open(match.revision(), prevKvMode)) {
+        case HistorySource.OpenResult.Changes changes
+            when changes.isCompactedRevision() && prevKvMode == PrevKvMode.INCLUDE -> {
+          changes.close().run();
+          dispatch(new OpenResult.SizeOutdated(), loop, callback);
+        }
+        case HistorySource.OpenResult.Changes changes -> {
+          ChunkedEventReader events =
+              new ChunkedEventReader(
+                  match,
+                  changes,
+                  chunkBytes,
+                  workers,
+                  loop,
+                  closedReader -> {
+                    open.remove(closedReader);
+                    onClosed.run();
+                  });
+          open.add(events);
+          if (closed) {
+            events.release();
           }
-        });
+          dispatch(new OpenResult.Opened(events), loop, callback);
+        }
+        case HistorySource.OpenResult.Compacted(long compactedRevision) ->
+            dispatch(new OpenResult.Compacted(compactedRevision), loop, callback);
+      }
+    });
   }
 
   /// Stops all reads. Once the in-flight reads have finished, this reader holds no references to

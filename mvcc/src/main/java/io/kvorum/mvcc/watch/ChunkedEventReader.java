@@ -67,18 +67,17 @@ public final class ChunkedEventReader {
   /// the reader has been closed. Must not be called again until the callback has run, or after the
   /// last event.
   public void next(Consumer<List<EncodedEvent>> callback) {
-    workers.execute(
-        () -> {
-          if (state.compareAndSet(State.IDLE, State.READING)) {
-            List<EncodedEvent> chunk = read();
-            if (state.compareAndSet(State.READING, State.IDLE)) {
-              loop.execute(() -> deliver(chunk, callback));
-            } else {
-              state.set(State.CLOSED);
-              changes.close().run();
-            }
-          }
-        });
+    workers.execute(() -> {
+      if (state.compareAndSet(State.IDLE, State.READING)) {
+        List<EncodedEvent> chunk = read();
+        if (state.compareAndSet(State.READING, State.IDLE)) {
+          loop.execute(() -> deliver(chunk, callback));
+        } else {
+          state.set(State.CLOSED);
+          changes.close().run();
+        }
+      }
+    });
   }
 
   private void deliver(List<EncodedEvent> chunk, Consumer<List<EncodedEvent>> callback) {
@@ -119,12 +118,11 @@ public final class ChunkedEventReader {
   /// already closed. Thread-safe.
   boolean release() {
     State previous =
-        state.getAndUpdate(
-            current ->
-                switch (current) {
-                  case IDLE, CLOSED -> State.CLOSED;
-                  case READING, CLOSING -> State.CLOSING;
-                });
+        state.getAndUpdate(current ->
+            switch (current) {
+              case IDLE, CLOSED -> State.CLOSED;
+              case READING, CLOSING -> State.CLOSING;
+            });
     if (previous == State.IDLE) {
       changes.close().run();
     }

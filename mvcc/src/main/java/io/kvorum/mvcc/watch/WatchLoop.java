@@ -104,15 +104,14 @@ final class WatchLoop {
 
   /// Executes an action for `stream`, unless the stream has been closed by then.
   void execute(WatchStream stream, Runnable action) {
-    execute(
-        () -> {
-          if (!stream.isClosed()) {
-            action.run();
-            if (!stream.isClosed()) {
-              stream.updateStats();
-            }
-          }
-        });
+    execute(() -> {
+      if (!stream.isClosed()) {
+        action.run();
+        if (!stream.isClosed()) {
+          stream.updateStats();
+        }
+      }
+    });
   }
 
   private void execute(Runnable action) {
@@ -147,26 +146,25 @@ final class WatchLoop {
 
   private void run() {
     long sinceNanos = scheduledNanos.getAndSet(NOT_SCHEDULED) - carriedOverNanos;
-    execute(
-        () -> {
-          long published = latest().currentRevision();
-          shares.reset();
-          notifySyncedWatchers();
-          catchUpScheduler.run(limits.runBudget().maxSteps(), shares);
-          shares.reset(); // for progress requests, which send events between runs
-          neededRevision = catchUpScheduler.neededRevision().orElse(syncedWatchers.position());
-          long nowNanos = nanoClock.getAsLong();
-          carriedOverNanos =
-              syncedRevision() < published
-                  ? nowNanos - sinceNanos
-                  : catchUpScheduler.waitNanos(nowNanos);
-          if (shares.totalBytes() > sentBytes) {
-            sentBytes = shares.totalBytes();
-            delay.onSent(sinceNanos);
-            // This runs after the tasks in which the transport flushes.
-            executor.execute(() -> delay.onFlushed(sinceNanos, nanoClock.getAsLong()));
-          }
-        });
+    execute(() -> {
+      long published = latest().currentRevision();
+      shares.reset();
+      notifySyncedWatchers();
+      catchUpScheduler.run(limits.runBudget().maxSteps(), shares);
+      shares.reset(); // for progress requests, which send events between runs
+      neededRevision = catchUpScheduler.neededRevision().orElse(syncedWatchers.position());
+      long nowNanos = nanoClock.getAsLong();
+      carriedOverNanos =
+          syncedRevision() < published
+              ? nowNanos - sinceNanos
+              : catchUpScheduler.waitNanos(nowNanos);
+      if (shares.totalBytes() > sentBytes) {
+        sentBytes = shares.totalBytes();
+        delay.onSent(sinceNanos);
+        // This runs after the tasks in which the transport flushes.
+        executor.execute(() -> delay.onFlushed(sinceNanos, nanoClock.getAsLong()));
+      }
+    });
   }
 
   /// See [DispatchDelay].

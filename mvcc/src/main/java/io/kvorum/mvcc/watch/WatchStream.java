@@ -149,11 +149,10 @@ public final class WatchStream {
         this,
         () ->
             List.copyOf(watchers.values())
-                .forEach(
-                    watcher ->
-                        reason
-                            .apply(watcher.range())
-                            .ifPresent(message -> terminate(watcher, message))));
+                .forEach(watcher ->
+                    reason
+                        .apply(watcher.range())
+                        .ifPresent(message -> terminate(watcher, message))));
   }
 
   /// Cancels a watcher, if it still exists, with [WatchMessage.Denied]. It receives no further

@@ -14,12 +14,11 @@ class BackgroundWriterTest {
   @Test
   void begin_duringAnotherWrite_waitsForIt() {
     CountDownLatch written = new CountDownLatch(1);
-    writer.submit(
-        () -> {
-          LockSupport.parkNanos(50_000_000);
-          written.countDown();
-          return 3;
-        });
+    writer.submit(() -> {
+      LockSupport.parkNanos(50_000_000);
+      written.countDown();
+      return 3;
+    });
 
     writer.submit(() -> written.getCount() == 0 ? 4 : 0);
 
@@ -31,10 +30,9 @@ class BackgroundWriterTest {
   @Test
   void finish_afterAFailure_throwsItOnce() {
     StorageException failure = StorageException.corruption("no disk");
-    writer.submit(
-        () -> {
-          throw failure;
-        });
+    writer.submit(() -> {
+      throw failure;
+    });
 
     assertThatThrownBy(writer::await).isSameAs(failure);
     assertThatCode(writer::await).doesNotThrowAnyException();
@@ -42,10 +40,9 @@ class BackgroundWriterTest {
 
   @Test
   void close_afterAFailure_returns() {
-    writer.submit(
-        () -> {
-          throw StorageException.corruption("no disk");
-        });
+    writer.submit(() -> {
+      throw StorageException.corruption("no disk");
+    });
 
     assertThatCode(writer::close).doesNotThrowAnyException();
   }

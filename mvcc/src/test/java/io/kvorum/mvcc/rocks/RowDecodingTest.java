@@ -77,10 +77,8 @@ class RowDecodingTest {
     assertCorrupt(() -> StoredRecord.parse(parseHex("060400020003")));
     assertCorrupt(() -> HistoryEntry.parse(KEY, parseHex("08420161080105000000010178")));
     // Metadata in an entry that is not the first of its revision.
-    assertCorrupt(
-        () ->
-            HistoryEntry.parse(
-                KeyLayout.historyKey(5, 1), parseHex("024207000161080105010001010178")));
+    assertCorrupt(() ->
+        HistoryEntry.parse(KeyLayout.historyKey(5, 1), parseHex("024207000161080105010001010178")));
     assertCorrupt(() -> StateRecord.parse(parseHex("04")));
   }
 
@@ -147,9 +145,7 @@ class RowDecodingTest {
   private static void assertCorrupt(ThrowingCallable decode) {
     assertThatThrownBy(decode)
         .isInstanceOf(StorageException.class)
-        .satisfies(
-            e ->
-                assertThat(((StorageException) e).kind())
-                    .isEqualTo(StorageException.Kind.CORRUPTION));
+        .satisfies(e ->
+            assertThat(((StorageException) e).kind()).isEqualTo(StorageException.Kind.CORRUPTION));
   }
 }

@@ -87,11 +87,10 @@ class LargeRevisionWatchTest {
     member.history.at(2).changes().forEach(change -> pass.add(EncodedEvent.of(change)));
 
     List<Object> served = new ArrayList<>();
-    pass.forEach(
-        (watcher, result) -> {
-          assertThat(((SizingPass.Result.Streamed) result).eventCount()).isEqualTo(KEYS);
-          served.add(watcher.stream().owner().tenant());
-        });
+    pass.forEach((watcher, result) -> {
+      assertThat(((SizingPass.Result.Streamed) result).eventCount()).isEqualTo(KEYS);
+      served.add(watcher.stream().owner().tenant());
+    });
     assertThat(served).hasSize(17).startsWith("greedy").endsWith("modest");
   }
 

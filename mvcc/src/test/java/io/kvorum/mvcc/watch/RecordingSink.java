@@ -65,11 +65,10 @@ final class RecordingSink implements WatchSink {
     isWaitingForMemory = !chunkMemory.tryAcquire();
     return isWaitingForMemory
         ? Optional.empty()
-        : Optional.of(
-            () -> {
-              chunkMemory.release();
-              onChunksReleased.run();
-            });
+        : Optional.of(() -> {
+          chunkMemory.release();
+          onChunksReleased.run();
+        });
   }
 
   void onMemoryReleased() {

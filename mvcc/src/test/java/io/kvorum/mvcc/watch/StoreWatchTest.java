@@ -85,17 +85,16 @@ class StoreWatchTest {
     SplittableRandom random = new SplittableRandom(5);
     stream.create(WatchHubFixture.watch("k", "l", new CreateWatchRequest.Start.Now(), PREV_KV));
     for (int i = 0; i < 500; i++) {
-      write(
-          txn -> {
-            for (int op = random.nextInt(1, 4); op > 0; op--) {
-              ByteString key = bytes("k" + random.nextInt(20));
-              if (random.nextInt(3) == 0) {
-                txn.deleteRange(KeyRange.single(key));
-              } else {
-                txn.put(key, bytes("v" + random.nextInt(100)), 0);
-              }
-            }
-          });
+      write(txn -> {
+        for (int op = random.nextInt(1, 4); op > 0; op--) {
+          ByteString key = bytes("k" + random.nextInt(20));
+          if (random.nextInt(3) == 0) {
+            txn.deleteRange(KeyRange.single(key));
+          } else {
+            txn.put(key, bytes("v" + random.nextInt(100)), 0);
+          }
+        }
+      });
     }
     List<EncodedEvent> live = drainEvents();
 

@@ -94,11 +94,10 @@ class WatchHubConcurrencyTest {
         }
       }
       if (--remaining == 0) {
-        loop.execute(
-            () -> {
-              remaining = CAPACITY;
-              stream.ifPresent(WatchStream::onReady);
-            });
+        loop.execute(() -> {
+          remaining = CAPACITY;
+          stream.ifPresent(WatchStream::onReady);
+        });
       }
     }
   }
@@ -117,12 +116,11 @@ class WatchHubConcurrencyTest {
         SlowSink sink = new SlowSink(loop, complete);
         sinks.add(sink);
         CreateWatchRequest create = WatchHubFixture.fromRevision(1, "k" + i % KEYS);
-        loop.execute(
-            () -> {
-              WatchStream stream = hub.open(sink, loop);
-              sink.stream = Optional.of(stream);
-              stream.create(create);
-            });
+        loop.execute(() -> {
+          WatchStream stream = hub.open(sink, loop);
+          sink.stream = Optional.of(stream);
+          stream.create(create);
+        });
       }
       for (ChangeSet changes : history.revisions()) {
         history.latest().set(changes.revision());

@@ -134,11 +134,8 @@ class WatchStreamTest {
     member.put("a");
     assertThat(drainMessages()).hasSize(3);
 
-    stream.terminate(
-        range ->
-            range.contains(ByteString.copyFromUtf8("a"))
-                ? Optional.of("no more")
-                : Optional.empty());
+    stream.terminate(range ->
+        range.contains(ByteString.copyFromUtf8("a")) ? Optional.of("no more") : Optional.empty());
     member.put("a");
     member.put("b");
 

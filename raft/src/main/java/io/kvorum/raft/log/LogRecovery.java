@@ -240,8 +240,7 @@ final class LogRecovery {
   private static Optional<SnapshotMetadata> findUsableSnapshot(
       LogContents contents, long appliedIndex) {
     return Optional.ofNullable(contents.snapshot())
-        .filter(
-            snapshot ->
-                snapshot.id().index() <= appliedIndex || isBootstrapState(contents, appliedIndex));
+        .filter(snapshot ->
+            snapshot.id().index() <= appliedIndex || isBootstrapState(contents, appliedIndex));
   }
 }

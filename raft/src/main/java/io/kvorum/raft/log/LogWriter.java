@@ -115,11 +115,10 @@ public final class LogWriter implements AutoCloseable {
   /// Schedules [LogStore#dropPrefix] to run after all commands offered so far. Thread-safe.
   public void dropPrefix(long index) {
     var unused =
-        call(
-            store -> {
-              store.dropPrefix(index);
-              return index;
-            });
+        call(store -> {
+          store.dropPrefix(index);
+          return index;
+        });
   }
 
   /// Schedules an operation to run after all commands offered so far. The future never completes if

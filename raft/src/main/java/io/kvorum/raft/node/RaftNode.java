@@ -233,11 +233,10 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
     put(new Input.DiscardLog(index));
     return Objects.requireNonNull(loop)
         .writer
-        .call(
-            store -> {
-              store.dropPrefix(index); // the core may have compacted this far before the seal
-              return store.hasDeletedSealed();
-            });
+        .call(store -> {
+          store.dropPrefix(index); // the core may have compacted this far before the seal
+          return store.hasDeletedSealed();
+        });
   }
 
   /// Reports that a write to the state store is blocked, until [#reportStateStoreResumed]

@@ -76,11 +76,9 @@ final class HandshakeCodec {
               proto.getStoreUuid(),
               new Boot(proto.getBootEpoch(), proto.getBootId()),
               proto.getLineage())
-          .flatMap(
-              sender ->
-                  purpose.map(
-                      validPurpose ->
-                          new HandshakeRequest(proto.getProtocolVersion(), sender, validPurpose)));
+          .flatMap(sender ->
+              purpose.map(validPurpose ->
+                  new HandshakeRequest(proto.getProtocolVersion(), sender, validPurpose)));
     } catch (InvalidProtocolBufferException e) {
       return Optional.empty();
     }

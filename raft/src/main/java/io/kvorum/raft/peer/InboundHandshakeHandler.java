@@ -59,12 +59,11 @@ final class InboundHandshakeHandler extends ChannelInboundHandlerAdapter {
             handshakeRequest.version(), handshakeRequest.sender(), PeerListener.Direction.INCOMING);
     channel.closeFuture().addListener(future -> validation.cancel(false));
     var unused =
-        validation.whenComplete(
-            (result, failure) ->
-                server
-                    .links()
-                    .sockets()
-                    .runOnLoop(() -> onValidated(self, handshakeRequest, result, failure)));
+        validation.whenComplete((result, failure) ->
+            server
+                .links()
+                .sockets()
+                .runOnLoop(() -> onValidated(self, handshakeRequest, result, failure)));
   }
 
   private void onValidated(

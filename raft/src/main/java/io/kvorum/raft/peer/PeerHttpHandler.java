@@ -110,12 +110,11 @@ final class PeerHttpHandler extends ChannelInboundHandlerAdapter {
     ByteBuf body =
         ByteBufUtil.encodeString(context.alloc(), CharBuffer.wrap(text), StandardCharsets.UTF_8);
     FullHttpResponse response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, status, body);
-    self.ifPresent(
-        identity ->
-            response
-                .headers()
-                .set(CLUSTER_ID_HEADER, Long.toHexString(identity.clusterId()))
-                .set(MEMBER_ID_HEADER, identity.member().toString()));
+    self.ifPresent(identity ->
+        response
+            .headers()
+            .set(CLUSTER_ID_HEADER, Long.toHexString(identity.clusterId()))
+            .set(MEMBER_ID_HEADER, identity.member().toString()));
     headers.forEach(response.headers()::set);
     response
         .headers()

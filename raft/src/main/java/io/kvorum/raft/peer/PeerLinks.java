@@ -193,9 +193,8 @@ public final class PeerLinks implements AutoCloseable {
         return;
       }
       Map<MemberId, List<PeerAddress>> newAddresses = new TreeMap<>();
-      peers.forEach(
-          (peer, configuredAddresses) ->
-              newAddresses.put(peer, PeerAddress.sortTlsFirst(configuredAddresses)));
+      peers.forEach((peer, configuredAddresses) ->
+          newAddresses.put(peer, PeerAddress.sortTlsFirst(configuredAddresses)));
       addresses = newAddresses;
       updateLinks();
       sockets.runOnLoop(this::onConfigurationChanged);
@@ -279,12 +278,11 @@ public final class PeerLinks implements AutoCloseable {
     synchronized (lock) {
       if (!incarnation.equals(self.incarnation())) {
         self = self.withIncarnation(incarnation);
-        sockets.runOnLoop(
-            () -> {
-              listener.onPeerApplied(positions.latestFor(incarnation));
-              List.copyOf(incoming.values()).forEach(this::revalidate);
-              links.values().forEach(link -> link.connection().ifPresent(this::revalidate));
-            });
+        sockets.runOnLoop(() -> {
+          listener.onPeerApplied(positions.latestFor(incarnation));
+          List.copyOf(incoming.values()).forEach(this::revalidate);
+          links.values().forEach(link -> link.connection().ifPresent(this::revalidate));
+        });
       }
     }
   }
@@ -337,22 +335,18 @@ public final class PeerLinks implements AutoCloseable {
       Map<MemberId, PeerLink> previous,
       Map<MemberId, PeerLink> updated,
       Map<MemberId, List<PeerAddress>> newAddresses) {
-    previous.forEach(
-        (peer, link) -> {
-          if (!updated.containsKey(peer)) {
-            link.close();
-          }
-        });
-    updated.forEach(
-        (peer, link) -> {
-          link.updateAddresses(newAddresses.getOrDefault(peer, List.of()));
-          MessageConnection connection = incoming.get(peer);
-          if (!previous.containsKey(peer)
-              && connection != null
-              && connection.hasReceivedMessage()) {
-            link.onInboundAvailable(connection);
-          }
-        });
+    previous.forEach((peer, link) -> {
+      if (!updated.containsKey(peer)) {
+        link.close();
+      }
+    });
+    updated.forEach((peer, link) -> {
+      link.updateAddresses(newAddresses.getOrDefault(peer, List.of()));
+      MessageConnection connection = incoming.get(peer);
+      if (!previous.containsKey(peer) && connection != null && connection.hasReceivedMessage()) {
+        link.onInboundAvailable(connection);
+      }
+    });
   }
 
   /// Sets the server that receives inbound messages. Thread-safe.
@@ -377,12 +371,9 @@ public final class PeerLinks implements AutoCloseable {
     var unused =
         peerServer
             .validate(HandshakeValidator.MAX_VERSION, peer, Direction.OUTGOING)
-            .whenComplete(
-                (result, failure) ->
-                    sockets.runOnLoop(
-                        () ->
-                            callback.accept(
-                                result == HandshakeValidator.HandshakeResult.ACCEPTED)));
+            .whenComplete((result, failure) ->
+                sockets.runOnLoop(
+                    () -> callback.accept(result == HandshakeValidator.HandshakeResult.ACCEPTED)));
   }
 
   /// Handles an inbound connection whose handshake was accepted.

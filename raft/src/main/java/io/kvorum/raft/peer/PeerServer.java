@@ -198,14 +198,13 @@ public final class PeerServer implements AutoCloseable {
   /// Persists, on the `peer-files` thread, that `peer` has rejected this member's boot.
   void saveRejection(PeerIdentity peer) {
     try {
-      fileExecutor.execute(
-          () -> {
-            try {
-              context.knownPeers().saveRejection(peer);
-            } catch (IOException | RuntimeException e) {
-              links.listener().onFailure(e);
-            }
-          });
+      fileExecutor.execute(() -> {
+        try {
+          context.knownPeers().saveRejection(peer);
+        } catch (IOException | RuntimeException e) {
+          links.listener().onFailure(e);
+        }
+      });
     } catch (RejectedExecutionException ignored) {
       // The member is stopping, as it could have done just before the reply.
     }
@@ -270,12 +269,11 @@ public final class PeerServer implements AutoCloseable {
   /// Dials a peer that has a snapshot for this member but cannot connect to it.
   void fetchSnapshot(MemberId peer) {
     receiveSnapshot(peer, this::openReverseConnection)
-        .ifPresent(
-            reason ->
-                LOG.atWarn()
-                    .addKeyValue("peer", peer)
-                    .addKeyValue("reason", reason)
-                    .log("cannot receive a snapshot"));
+        .ifPresent(reason ->
+            LOG.atWarn()
+                .addKeyValue("peer", peer)
+                .addKeyValue("reason", reason)
+                .log("cannot receive a snapshot"));
   }
 
   private SnapshotConnection openReverseConnection(MemberId peer) throws IOException {

@@ -167,12 +167,11 @@ public final class WireCodec {
   static io.kvorum.raft.proto.Envelope encodeIntroduction(
       MemberId from, MemberId to, Map<MemberId, List<PeerAddress>> members) {
     Introduction.Builder introduction = Introduction.newBuilder();
-    members.forEach(
-        (member, addresses) ->
-            introduction.addMembers(
-                Introduction.Member.newBuilder()
-                    .setId(member.value())
-                    .addAllPeerUrls(addresses.stream().map(PeerAddress::toUrl).toList())));
+    members.forEach((member, addresses) ->
+        introduction.addMembers(
+            Introduction.Member.newBuilder()
+                .setId(member.value())
+                .addAllPeerUrls(addresses.stream().map(PeerAddress::toUrl).toList())));
     return newEnvelope(from, to).setIntroduction(introduction).build();
   }
 
@@ -185,18 +184,17 @@ public final class WireCodec {
       io.kvorum.raft.proto.Envelope message, int fragmentBytes) {
     ByteString encoded = message.toByteString();
     return IntStream.iterate(0, from -> from < encoded.size(), from -> from + fragmentBytes)
-        .mapToObj(
-            from ->
-                io.kvorum.raft.proto.Envelope.newBuilder()
-                    .setFrom(message.getFrom())
-                    .setTo(message.getTo())
-                    .setFragment(
-                        Fragment.newBuilder()
-                            .setTotalBytes(encoded.size())
-                            .setContent(
-                                encoded.substring(
-                                    from, Math.min(from + fragmentBytes, encoded.size()))))
-                    .build())
+        .mapToObj(from ->
+            io.kvorum.raft.proto.Envelope.newBuilder()
+                .setFrom(message.getFrom())
+                .setTo(message.getTo())
+                .setFragment(
+                    Fragment.newBuilder()
+                        .setTotalBytes(encoded.size())
+                        .setContent(
+                            encoded.substring(
+                                from, Math.min(from + fragmentBytes, encoded.size()))))
+                .build())
         .iterator();
   }
 

@@ -127,13 +127,12 @@ final class IncomingFiles {
     awaitSync();
     currentFile = null;
     FutureTask<Void> task =
-        new FutureTask<>(
-            () -> {
-              try (LogFile file = target.file) {
-                file.forceAll();
-              }
-              return null;
-            });
+        new FutureTask<>(() -> {
+          try (LogFile file = target.file) {
+            file.forceAll();
+          }
+          return null;
+        });
     pendingSync = Optional.of(new PendingSync(target.number, task));
     syncExecutor.execute(task);
   }

@@ -64,10 +64,9 @@ public final class OutgoingSnapshotRegistry {
             .filter(snapshot -> snapshot.extent() == extent && snapshot.satisfies(request))
             .reduce((older, newer) -> older.isResumableBy(request.peer()) ? older : newer)
             .or(() -> createCheckpoint(extent).filter(snapshot -> snapshot.satisfies(request)));
-    selected.ifPresent(
-        snapshot ->
-            snapshot.reserveFor(
-                request.peer(), nanoClock.getAsLong() + limits.reservationTimeout().toNanos()));
+    selected.ifPresent(snapshot ->
+        snapshot.reserveFor(
+            request.peer(), nanoClock.getAsLong() + limits.reservationTimeout().toNanos()));
     updatePinnedIndex();
     return selected;
   }
@@ -136,14 +135,13 @@ public final class OutgoingSnapshotRegistry {
   /// Deletes the checkpoints that are no longer needed.
   void sweep() {
     long nowNanos = nanoClock.getAsLong();
-    snapshots.removeIf(
-        snapshot -> {
-          boolean isNeeded = snapshot.isNeeded(nowNanos, peer -> isWorthResuming(snapshot, peer));
-          if (!isNeeded) {
-            delete(snapshot.directory());
-          }
-          return !isNeeded;
-        });
+    snapshots.removeIf(snapshot -> {
+      boolean isNeeded = snapshot.isNeeded(nowNanos, peer -> isWorthResuming(snapshot, peer));
+      if (!isNeeded) {
+        delete(snapshot.directory());
+      }
+      return !isNeeded;
+    });
     updatePinnedIndex();
   }
 

@@ -220,13 +220,12 @@ final class HostedCore {
   private void report(Ready ready, ObjectNode reply) {
     ready
         .roleChange()
-        .ifPresent(
-            change -> {
-              ObjectNode soft = reply.putObject("soft");
-              soft.put("role", role(change.role()));
-              soft.put("term", change.term());
-              soft.put("leader", change.leader().map(MemberId::value).orElse(0L));
-            });
+        .ifPresent(change -> {
+          ObjectNode soft = reply.putObject("soft");
+          soft.put("role", role(change.role()));
+          soft.put("term", change.term());
+          soft.put("leader", change.leader().map(MemberId::value).orElse(0L));
+        });
     ready.persist().ifPresent(command -> report(command, reply));
     ready
         .install()
@@ -260,13 +259,12 @@ final class HostedCore {
     reply.put("seq", command.sequence());
     command
         .hardState()
-        .ifPresent(
-            state -> {
-              ObjectNode hard = reply.putObject("hard");
-              hard.put("term", state.termAndVote().term());
-              hard.put("vote", state.termAndVote().vote().map(MemberId::value).orElse(0L));
-              hard.put("commit", state.commitIndex());
-            });
+        .ifPresent(state -> {
+          ObjectNode hard = reply.putObject("hard");
+          hard.put("term", state.termAndVote().term());
+          hard.put("vote", state.termAndVote().vote().map(MemberId::value).orElse(0L));
+          hard.put("commit", state.commitIndex());
+        });
     command.entries().forEach(each -> MessageJson.write(each, list(reply, "entries").addObject()));
     command
         .snapshot()
@@ -303,15 +301,14 @@ final class HostedCore {
     ConfigurationJson.write(CoreProbe.configuration(core), reply.putObject("config"));
     ObjectNode progress = reply.putObject("progress");
     core.progress()
-        .forEach(
-            (peer, known) -> {
-              ObjectNode each = progress.putObject(peer.toString());
-              each.put("state", known.mode().name());
-              each.put("match", known.matchIndex());
-              each.put("next", known.nextIndex());
-              each.put("inFlight", known.inFlight());
-              each.put("paused", known.isPaused());
-            });
+        .forEach((peer, known) -> {
+          ObjectNode each = progress.putObject(peer.toString());
+          each.put("state", known.mode().name());
+          each.put("match", known.matchIndex());
+          each.put("next", known.nextIndex());
+          each.put("inFlight", known.inFlight());
+          each.put("paused", known.isPaused());
+        });
   }
 
   private void log(ObjectNode reply) {

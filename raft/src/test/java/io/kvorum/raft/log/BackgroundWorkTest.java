@@ -68,16 +68,15 @@ class BackgroundWorkTest {
   /// Blocks these operations until the calling thread, which owns the log, has to wait.
   private void blockUntilLogThreadWaits(Operation operation, String name) {
     Thread log = Thread.currentThread();
-    files.setHook(
-        (current, currentName) -> {
-          if (current == operation && currentName.equals(name)) {
-            isBlocked = true;
-            while (log.getState() == Thread.State.RUNNABLE) {
-              Thread.onSpinWait();
-            }
-            logThreadStateAtRelease = log.getState();
-          }
-        });
+    files.setHook((current, currentName) -> {
+      if (current == operation && currentName.equals(name)) {
+        isBlocked = true;
+        while (log.getState() == Thread.State.RUNNABLE) {
+          Thread.onSpinWait();
+        }
+        logThreadStateAtRelease = log.getState();
+      }
+    });
   }
 
   /// Spins until an operation is blocked. It cannot sleep, because the operation resumes as soon as

@@ -142,12 +142,11 @@ class DiskFaultTest {
     }
     append(log, mark(3, 25));
     List<Long> segments = LogRecovery.segmentNumbers(files);
-    files.setHook(
-        (_, name) -> {
-          if (name.equals(LogFileNames.segment(2))) {
-            throw new IOException("EIO");
-          }
-        });
+    files.setHook((_, name) -> {
+      if (name.equals(LogFileNames.segment(2))) {
+        throw new IOException("EIO");
+      }
+    });
 
     log.dropPrefix(25);
 
@@ -176,12 +175,11 @@ class DiskFaultTest {
     FaultyFiles files = bootstrapped();
     SegmentedLog log = open(files).log();
     int[] syncs = {0};
-    files.setHook(
-        (operation, _) -> {
-          if (operation == Operation.FORCE && syncs[0]++ == 0) {
-            throw new IOException("EIO");
-          }
-        });
+    files.setHook((operation, _) -> {
+      if (operation == Operation.FORCE && syncs[0]++ == 0) {
+        throw new IOException("EIO");
+      }
+    });
 
     assertThatThrownBy(() -> append(log, write(hardState(3, 1), FIRST_TEN)))
         .hasMessageContaining("EIO");
@@ -215,13 +213,12 @@ class DiskFaultTest {
       NearlyFullLog full = NearlyFullLog.create();
       FaultyFiles files = full.files;
       int[] left = {failing};
-      files.setHook(
-          (operation, _) -> {
-            if (operation != Operation.READ && left[0]-- == 0) {
-              failures.merge(operation, 1, Integer::sum);
-              throw new IOException("ENOSPC");
-            }
-          });
+      files.setHook((operation, _) -> {
+        if (operation != Operation.READ && left[0]-- == 0) {
+          failures.merge(operation, 1, Integer::sum);
+          throw new IOException("ENOSPC");
+        }
+      });
       assertThatThrownBy(
               () -> {
                 full.appendFourBatches();
@@ -439,12 +436,11 @@ class DiskFaultTest {
   }
 
   private static void failOn(FaultyFiles files, Operation failing) {
-    files.setHook(
-        (operation, _) -> {
-          if (operation == failing) {
-            throw new IOException(failing + " fails");
-          }
-        });
+    files.setHook((operation, _) -> {
+      if (operation == failing) {
+        throw new IOException(failing + " fails");
+      }
+    });
   }
 
   /// An open attempt that is expected to fail.

@@ -130,9 +130,8 @@ public final class FaultyFiles implements LogFiles {
     }
     Map<Inode, Inode> copies = new LinkedHashMap<>();
     TreeMap<String, Inode> survivors = new TreeMap<>();
-    left.forEach(
-        (name, inode) ->
-            survivors.put(name, copies.computeIfAbsent(inode, it -> it.afterPowerLoss(random))));
+    left.forEach((name, inode) ->
+        survivors.put(name, copies.computeIfAbsent(inode, it -> it.afterPowerLoss(random))));
     return new FaultyFiles(survivors, new TreeMap<>(survivors));
   }
 
@@ -214,11 +213,10 @@ public final class FaultyFiles implements LogFiles {
     if (inode == null) {
       throw new NoSuchFileException(from);
     }
-    change(
-        entries -> {
-          entries.remove(from);
-          entries.put(to, inode);
-        });
+    change(entries -> {
+      entries.remove(from);
+      entries.put(to, inode);
+    });
   }
 
   @Override

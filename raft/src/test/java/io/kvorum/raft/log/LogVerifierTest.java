@@ -73,17 +73,16 @@ class LogVerifierTest {
   void segmentsRecycledAndAppended_duringVerification_areNotReported() throws IOException {
     long[] lastIndex = {LAST_INDEX};
 
-    log.verify(
-        () -> {
-          try {
-            long last = lastIndex[0] += 10;
-            append(log, write(hardState(4, last), entries(4, last - 9, 10, 700)));
-            append(log, mark(4, last));
-            log.dropPrefix(last);
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-        });
+    log.verify(() -> {
+      try {
+        long last = lastIndex[0] += 10;
+        append(log, write(hardState(4, last), entries(4, last - 9, 10, 700)));
+        append(log, mark(4, last));
+        log.dropPrefix(last);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    });
 
     assertThat(LogRecovery.segmentNumbers(files)).doesNotContain(1L, 2L, 3L);
   }

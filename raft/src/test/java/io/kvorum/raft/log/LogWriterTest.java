@@ -59,14 +59,13 @@ class LogWriterTest {
                 OPTIONS.withListener(syncs::add).withNanoClock(nanos::get),
                 () -> 1)
             .log();
-    files.setHook(
-        (operation, _) -> {
-          if (operation == Operation.FORCE && syncCount.getAndIncrement() == 0) {
-            blocked.countDown();
-            await(released);
-            nanos.addAndGet(TimeUnit.SECONDS.toNanos(30));
-          }
-        });
+    files.setHook((operation, _) -> {
+      if (operation == Operation.FORCE && syncCount.getAndIncrement() == 0) {
+        blocked.countDown();
+        await(released);
+        nanos.addAndGet(TimeUnit.SECONDS.toNanos(30));
+      }
+    });
     LogWriter writer = LogWriter.start(log, new LogWriter.Limits(10, 1 << 20), completionRecorder);
     assertThat(writer.offer(command(1, entries(3, 2, 1, 50)))).isTrue();
     await(blocked);
@@ -93,13 +92,12 @@ class LogWriterTest {
     CountDownLatch offered = new CountDownLatch(1);
     LogWriter writer =
         LogWriter.start(open(files).log(), LogWriter.Limits.DEFAULT, completionRecorder);
-    files.setHook(
-        (operation, _) -> {
-          if (operation == Operation.FORCE) {
-            await(offered);
-            throw new IOException("EIO");
-          }
-        });
+    files.setHook((operation, _) -> {
+      if (operation == Operation.FORCE) {
+        await(offered);
+        throw new IOException("EIO");
+      }
+    });
     for (int i = 1; i <= 5; i++) {
       assertThat(writer.offer(command(i, entries(3, 1 + i, 1, 50)))).isTrue();
     }

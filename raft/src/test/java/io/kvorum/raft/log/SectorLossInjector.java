@@ -30,9 +30,8 @@ public final class SectorLossInjector {
         int sectorEnd = at + SECTOR_BYTES;
         boolean isProven =
             frames.stream()
-                .anyMatch(
-                    later ->
-                        later.offset() >= sectorEnd && later.syncedSequence() >= frame.sequence());
+                .anyMatch(later ->
+                    later.offset() >= sectorEnd && later.syncedSequence() >= frame.sequence());
         if (isProven
             && !isZero(bytes, LogFixture.position(at), Math.min(SECTOR_BYTES, frame.end() - at))) {
           candidates.add(LogFixture.position(at));

@@ -18,12 +18,11 @@ class SegmentPreallocatorTest {
   private int spareSyncs;
 
   SegmentPreallocatorTest() {
-    files.setHook(
-        (operation, name) -> {
-          if (operation == Operation.FORCE && name.equals(SPARE_TEMP_FILE)) {
-            spareSyncs++;
-          }
-        });
+    files.setHook((operation, name) -> {
+      if (operation == Operation.FORCE && name.equals(SPARE_TEMP_FILE)) {
+        spareSyncs++;
+      }
+    });
   }
 
   @Test

@@ -109,12 +109,11 @@ class SegmentRecyclingTest {
     CompactingLog log = CompactingLog.warmedUp();
     long index = log.lastIndex;
     int[] reads = {0};
-    log.files.setHook(
-        (operation, _) -> {
-          if (operation == Operation.READ && ++reads[0] == 2) { // the header has been read
-            log.appendAndCompact(30);
-          }
-        });
+    log.files.setHook((operation, _) -> {
+      if (operation == Operation.READ && ++reads[0] == 2) { // the header has been read
+        log.appendAndCompact(30);
+      }
+    });
 
     assertThatThrownBy(() -> log.log.read(index, index + 1, Long.MAX_VALUE))
         .isInstanceOf(LogCompactedException.class);

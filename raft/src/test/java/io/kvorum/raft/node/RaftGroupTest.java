@@ -190,11 +190,10 @@ class RaftGroupTest {
     for (int i = 0; i < 300; i++) {
       propose(member(1 + i % 3), i);
     }
-    await(
-        () -> {
-          members.values().forEach(RaftGroupTest::retryRejected);
-          return leader.puts().size() == 300;
-        });
+    await(() -> {
+      members.values().forEach(RaftGroupTest::retryRejected);
+      return leader.puts().size() == 300;
+    });
 
     await(() -> members.values().stream().allMatch(it -> it.puts().equals(leader.puts())));
   }
@@ -303,11 +302,10 @@ class RaftGroupTest {
       await(() -> leader.node.propose(1, text(payload)));
     }
     await(() -> leader.puts().size() == count);
-    await(
-        () -> {
-          leader.node.reportStateDurable(leader.node.status().appliedIndex());
-          return leader.log.compactedIndex() > 50;
-        });
+    await(() -> {
+      leader.node.reportStateDurable(leader.node.status().appliedIndex());
+      return leader.log.compactedIndex() > 50;
+    });
   }
 
   @Test
@@ -398,17 +396,16 @@ class RaftGroupTest {
   /// Waits until a majority of the connected members follow one leader.
   private Member awaitLeader() {
     TreeMap<Long, Member> found = new TreeMap<>();
-    await(
-        () -> {
-          found.clear();
-          for (Member member : members.values()) {
-            RaftStatus status = member.node.status();
-            if (status.role() == RoleKind.LEADER && !isolated.contains(status.self())) {
-              found.put(status.term(), member);
-            }
-          }
-          return !found.isEmpty();
-        });
+    await(() -> {
+      found.clear();
+      for (Member member : members.values()) {
+        RaftStatus status = member.node.status();
+        if (status.role() == RoleKind.LEADER && !isolated.contains(status.self())) {
+          found.put(status.term(), member);
+        }
+      }
+      return !found.isEmpty();
+    });
     return found.lastEntry().getValue();
   }
 

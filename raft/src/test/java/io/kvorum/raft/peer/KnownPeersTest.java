@@ -174,10 +174,9 @@ class KnownPeersTest {
     FaultyFiles disk = new FaultyFiles();
     KnownPeers peers = KnownPeers.open(disk, OWNER);
     peers.save(SECOND);
-    disk.setHook(
-        (operation, name) -> {
-          throw new IOException("%s of %s is not needed".formatted(operation, name));
-        });
+    disk.setHook((operation, name) -> {
+      throw new IOException("%s of %s is not needed".formatted(operation, name));
+    });
 
     peers.save(SECOND);
 
@@ -190,12 +189,11 @@ class KnownPeersTest {
       FaultyFiles disk = new FaultyFiles();
       KnownPeers peers = KnownPeers.open(disk, OWNER);
       peers.save(SECOND);
-      disk.setHook(
-          (operation, _) -> {
-            if (operation == failing) {
-              throw new IOException("the disk fails to " + operation);
-            }
-          });
+      disk.setHook((operation, _) -> {
+        if (operation == failing) {
+          throw new IOException("the disk fails to " + operation);
+        }
+      });
 
       assertThatThrownBy(() -> peers.save(SECOND_RESTARTED)).hasMessageContaining("disk fails");
       disk.setHook((_, _) -> {});

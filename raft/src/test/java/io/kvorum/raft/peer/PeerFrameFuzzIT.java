@@ -99,12 +99,10 @@ class PeerFrameFuzzIT implements FuzzTarget {
     }
     var _ = HandshakeCodec.decodeRequest(frame);
     HandshakeCodec.decodeReply(frame)
-        .ifPresent(
-            reply -> {
-              var _ =
-                  HandshakeCodec.validateReply(reply, FIRST_IDENTITY, TermHistory.EMPTY, SECOND);
-              var _ = HandshakeCodec.extractIdentity(reply);
-            });
+        .ifPresent(reply -> {
+          var _ = HandshakeCodec.validateReply(reply, FIRST_IDENTITY, TermHistory.EMPTY, SECOND);
+          var _ = HandshakeCodec.extractIdentity(reply);
+        });
     try {
       var _ = SnapshotCodec.decode(frame);
     } catch (IOException _) {

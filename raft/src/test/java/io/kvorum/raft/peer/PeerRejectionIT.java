@@ -368,12 +368,11 @@ class PeerRejectionIT {
   @Test
   void dialedPeer_cannotBeMadeDurable_isRejectedAndReported() throws Exception {
     FaultyFiles disk = new FaultyFiles();
-    disk.setHook(
-        (operation, _) -> {
-          if (operation == Operation.FORCE_DIRECTORY) {
-            throw new IOException("the disk fails to force a directory");
-          }
-        });
+    disk.setHook((operation, _) -> {
+      if (operation == Operation.FORCE_DIRECTORY) {
+        throw new IOException("the disk fails to force a directory");
+      }
+    });
     PeerServer failing = fixture.server(disk, 0, LIMITS);
 
     assertThatThrownBy(dial(failing, SECOND_IDENTITY)::join)
@@ -390,14 +389,13 @@ class PeerRejectionIT {
 
   private PeerServer slowServer(CountDownLatch release) throws Exception {
     FaultyFiles disk = new FaultyFiles();
-    disk.setHook(
-        (_, _) -> {
-          try {
-            release.await();
-          } catch (InterruptedException e) {
-            throw new InterruptedIOException("the test ends");
-          }
-        });
+    disk.setHook((_, _) -> {
+      try {
+        release.await();
+      } catch (InterruptedException e) {
+        throw new InterruptedIOException("the test ends");
+      }
+    });
     return fixture.server(disk, 0, LIMITS);
   }
 

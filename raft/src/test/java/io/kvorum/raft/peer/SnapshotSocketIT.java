@@ -249,17 +249,16 @@ class SnapshotSocketIT {
     long[] sent = {0};
     Thread sender =
         Thread.ofPlatform()
-            .start(
-                () -> {
-                  try {
-                    while (true) {
-                      connection.send(chunk);
-                      sent[0] += chunk.bytes().size();
-                    }
-                  } catch (IOException _) {
-                    // closed below
-                  }
-                });
+            .start(() -> {
+              try {
+                while (true) {
+                  connection.send(chunk);
+                  sent[0] += chunk.bytes().size();
+                }
+              } catch (IOException _) {
+                // closed below
+              }
+            });
     while (sender.getState() != Thread.State.TIMED_WAITING) {
       Thread.onSpinWait();
     }

@@ -93,11 +93,10 @@ public final class GoldenFile {
       case Message message ->
           message
               .getAllFields()
-              .forEach(
-                  (field, content) -> {
-                    names.remove(field.getFullName());
-                    removeUsed(content, names);
-                  });
+              .forEach((field, content) -> {
+                names.remove(field.getFullName());
+                removeUsed(content, names);
+              });
       case List<?> elements -> elements.forEach(element -> removeUsed(element, names));
       case EnumValueDescriptor constant -> names.remove(constant.getFullName());
       default -> {}

@@ -39,10 +39,8 @@ class QuorumTest {
 
       long expected =
           LongStream.range(0, 12)
-              .filter(
-                  candidate ->
-                      hasQuorum(
-                          configuration, member -> values.getOrDefault(member, 0L) >= candidate))
+              .filter(candidate ->
+                  hasQuorum(configuration, member -> values.getOrDefault(member, 0L) >= candidate))
               .max()
               .orElse(0);
       assertThat(reached).as("%s %s", configuration, values).isEqualTo(expected);

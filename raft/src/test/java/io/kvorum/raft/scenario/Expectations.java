@@ -81,10 +81,9 @@ final class Expectations {
     return world.members.values().stream()
         .filter(ScriptedMember::isLeader)
         .max((a, b) -> Long.compare(a.role().term(), b.role().term()))
-        .map(
-            leader ->
-                (expectation.at(1).equals("any") ? "any" : leader.id)
-                    + (expectation.named("term").isEmpty() ? "" : " term=" + leader.role().term()))
+        .map(leader ->
+            (expectation.at(1).equals("any") ? "any" : leader.id)
+                + (expectation.named("term").isEmpty() ? "" : " term=" + leader.role().term()))
         .orElse("none");
   }
 

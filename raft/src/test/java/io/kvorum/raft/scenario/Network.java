@@ -61,11 +61,10 @@ final class Network {
 
   /// Drops all in-flight messages to `member`.
   void dropMessagesTo(MemberId member) {
-    queues.forEach(
-        (link, queue) -> {
-          if (link.to().equals(member)) {
-            queue.clear();
-          }
-        });
+    queues.forEach((link, queue) -> {
+      if (link.to().equals(member)) {
+        queue.clear();
+      }
+    });
   }
 }

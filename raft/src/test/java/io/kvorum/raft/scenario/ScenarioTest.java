@@ -73,10 +73,9 @@ class ScenarioTest {
       if (scenarioLine.at(0).equals("expect")) {
         new Expectations(world)
             .difference(scenarioLine.from(1))
-            .ifPresent(
-                difference -> {
-                  throw new AssertionError(difference);
-                });
+            .ifPresent(difference -> {
+              throw new AssertionError(difference);
+            });
       } else {
         world.execute(scenarioLine);
       }

@@ -81,11 +81,10 @@ final class CoverageDetector {
 
   private boolean isStoredByQuorum(MemberProcess process, EntryId id) {
     return Quorum.of(process.configuration())
-        .hasQuorum(
-            member -> {
-              LogImage durable = world.host(member).durable;
-              return durable.covers(id.index()) && durable.termAt(id.index()) == id.term();
-            });
+        .hasQuorum(member -> {
+          LogImage durable = world.host(member).durable;
+          return durable.covers(id.index()) && durable.termAt(id.index()) == id.term();
+        });
   }
 
   void onSent(MemberProcess process, Envelope envelope) {

@@ -162,23 +162,21 @@ final class FaultInjector {
   /// Fails one fsync and lets the next succeed, because the kernel marks the pages clean after a
   /// failure.
   static void failFsync(FaultyFiles files) {
-    files.setHook(
-        (operation, _) -> {
-          if (operation == Operation.FORCE) {
-            files.setHook((_, _) -> {});
-            files.ignoreSubsequentSyncs();
-            throw new IOException("the disk fails to force");
-          }
-        });
+    files.setHook((operation, _) -> {
+      if (operation == Operation.FORCE) {
+        files.setHook((_, _) -> {});
+        files.ignoreSubsequentSyncs();
+        throw new IOException("the disk fails to force");
+      }
+    });
   }
 
   private static void failNext(MemberProcess process, Operation failing) {
-    process.host.files.setHook(
-        (operation, _) -> {
-          if (operation == failing) {
-            throw new IOException("the disk fails to " + operation);
-          }
-        });
+    process.host.files.setHook((operation, _) -> {
+      if (operation == failing) {
+        throw new IOException("the disk fails to " + operation);
+      }
+    });
   }
 
   private void fillDisk(MemberProcess process) {

@@ -93,17 +93,16 @@ final class HealingPhase {
             && (!latest.isJoint() || latest.autoLeave())
             && !isReplacementStuck;
     return latest.members().stream()
-        .filter(
-            member -> {
-              Host host = world.host(member);
-              if (host.isLost || host.isVacant) {
-                return canReplace;
-              }
-              if (host.needsRepair || (host.isOperable() && !host.isHealthy())) {
-                return canRepair;
-              }
-              return canReplace && world.checkers().replacements().isStandIn(member);
-            })
+        .filter(member -> {
+          Host host = world.host(member);
+          if (host.isLost || host.isVacant) {
+            return canReplace;
+          }
+          if (host.needsRepair || (host.isOperable() && !host.isHealthy())) {
+            return canRepair;
+          }
+          return canReplace && world.checkers().replacements().isStandIn(member);
+        })
         .toList();
   }
 }

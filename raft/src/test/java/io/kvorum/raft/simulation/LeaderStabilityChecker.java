@@ -100,9 +100,8 @@ final class LeaderStabilityChecker {
 
   private boolean areConnected(MemberProcess leader, List<MemberId> members, long forMicros) {
     return members.stream()
-        .allMatch(
-            member ->
-                world.network().connectedSinceMicros(leader.id(), member)
-                    <= world.nowMicros() - forMicros);
+        .allMatch(member ->
+            world.network().connectedSinceMicros(leader.id(), member)
+                <= world.nowMicros() - forMicros);
   }
 }

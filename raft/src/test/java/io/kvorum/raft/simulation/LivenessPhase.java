@@ -78,11 +78,9 @@ final class LivenessPhase {
 
   private boolean isQuorumOf(List<Configuration> configurations) {
     return configurations.stream()
-        .allMatch(
-            configuration ->
-                Quorum.of(configuration)
-                    .hasQuorum(
-                        member -> liveMembers.contains(member) || world.host(member).isRetired));
+        .allMatch(configuration ->
+            Quorum.of(configuration)
+                .hasQuorum(member -> liveMembers.contains(member) || world.host(member).isRetired));
   }
 
   private void excludeSomeMembers(List<Configuration> configurations) {
@@ -178,14 +176,13 @@ final class LivenessPhase {
   }
 
   private void requireAvailability() {
-    converged.forEach(
-        (process, token) ->
-            SimulationFailureException.check(
-                world.clients().isApplied(token),
-                "raft-I24",
-                "%s applies no put in the calm, the last one was %d",
-                process,
-                token));
+    converged.forEach((process, token) ->
+        SimulationFailureException.check(
+            world.clients().isApplied(token),
+            "raft-I24",
+            "%s applies no put in the calm, the last one was %d",
+            process,
+            token));
     for (long token : reads) {
       SimulationFailureException.check(
           !world.clients().isReadPending(token), "raft-I24", "read %d has no verdict", token);

@@ -135,11 +135,10 @@ final class LogImage {
     }
     command
         .hardState()
-        .ifPresent(
-            state -> {
-              termAndVote = state.termAndVote();
-              commitIndex = state.commitIndex();
-            });
+        .ifPresent(state -> {
+          termAndVote = state.termAndVote();
+          commitIndex = state.commitIndex();
+        });
   }
 
   private void append(Entry entry) {

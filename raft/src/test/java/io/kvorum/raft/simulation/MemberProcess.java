@@ -116,11 +116,10 @@ final class MemberProcess {
     long applied = state.appliedIndex();
     return CoreProbe.base(core).index() > applied
         || CoreProbe.entriesInMemory(core).stream()
-            .anyMatch(
-                entry ->
-                    entry.kind() == EntryKind.CONFIGURATION
-                        && entry.index() > applied
-                        && entry.index() <= core.commitIndex());
+            .anyMatch(entry ->
+                entry.kind() == EntryKind.CONFIGURATION
+                    && entry.index() > applied
+                    && entry.index() <= core.commitIndex());
   }
 
   /// Crashes the process after this many more effects.

@@ -126,11 +126,10 @@ final class MembershipChecker {
     }
     EntryId last = process.issued.last();
     return Quorum.of(configuration)
-        .hasQuorum(
-            member ->
-                !world.host(member).isLost
-                    && !world.host(member).isRetired
-                    && world.host(member).durable.last().compareTo(last) <= 0);
+        .hasQuorum(member ->
+            !world.host(member).isLost
+                && !world.host(member).isRetired
+                && world.host(member).durable.last().compareTo(last) <= 0);
   }
 
   /// Whether every quorum of one configuration has a member in every quorum of the other.

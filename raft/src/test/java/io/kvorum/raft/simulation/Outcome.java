@@ -22,9 +22,8 @@ record Outcome(
   /// Returns the command that reproduces the run, the failure and the preceding events.
   String report() {
     StringBuilder text = new StringBuilder();
-    failure.ifPresent(
-        it ->
-            text.append(it.invariant()).append(": ").append(it.cause().getMessage()).append('\n'));
+    failure.ifPresent(it ->
+        text.append(it.invariant()).append(": ").append(it.cause().getMessage()).append('\n'));
     text.append("reproduce: ").append(scenario.command()).append('\n').append(recentEvents);
     return text.toString();
   }

@@ -67,12 +67,11 @@ final class RepairChecker {
 
   /// A process is about to compare its hashes.
   void onComparison(MemberProcess process) {
-    carriers.forEach(
-        (divergence, members) -> {
-          if (members.containsAll(process.state().configuration().voters())) {
-            undetectable.add(divergence);
-          }
-        });
+    carriers.forEach((divergence, members) -> {
+      if (members.containsAll(process.state().configuration().voters())) {
+        undetectable.add(divergence);
+      }
+    });
   }
 
   /// Settles which of the writes that were in flight have survived.

@@ -78,11 +78,10 @@ record RunSummary(SeedRunner seedRunner, double seconds, double cpuSeconds) {
       return "none";
     }
     return seedRunner.failures().stream()
-        .map(
-            failed ->
-                failed.failure().orElseThrow().invariant()
-                    + " 0x"
-                    + Long.toHexString(failed.scenario().seed()))
+        .map(failed ->
+            failed.failure().orElseThrow().invariant()
+                + " 0x"
+                + Long.toHexString(failed.scenario().seed()))
         .collect(Collectors.joining(", "));
   }
 }

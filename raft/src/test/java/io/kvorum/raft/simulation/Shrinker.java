@@ -36,13 +36,11 @@ final class Shrinker {
       progress.accept("still fails: " + smallest.command());
       smaller =
           candidates(smallest).stream()
-              .flatMap(
-                  candidate ->
-                      IntStream.rangeClosed(0, VARIATIONS).mapToObj(candidate::withVariation))
+              .flatMap(candidate ->
+                  IntStream.rangeClosed(0, VARIATIONS).mapToObj(candidate::withVariation))
               .map(simulation)
-              .filter(
-                  outcome ->
-                      outcome.failure().filter(it -> it.invariant().equals(invariant)).isPresent())
+              .filter(outcome ->
+                  outcome.failure().filter(it -> it.invariant().equals(invariant)).isPresent())
               .map(Shrinker::truncateAtFailure)
               .findFirst();
     }

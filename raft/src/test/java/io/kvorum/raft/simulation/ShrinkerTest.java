@@ -60,9 +60,8 @@ class ShrinkerTest {
         events,
         0,
         new Coverage(),
-        violatedInvariant.map(
-            invariant ->
-                new Outcome.Failure(invariant, new SimulationFailureException(invariant, "found"))),
+        violatedInvariant.map(invariant ->
+            new Outcome.Failure(invariant, new SimulationFailureException(invariant, "found"))),
         "");
   }
 

@@ -238,17 +238,16 @@ final class Simulation {
                 host.flushed.applied(),
                 host.flushed.isCorrect() ? "" : " (damaged)");
     return host.process()
-        .map(
-            process ->
-                "%s %s last %d commit %d applied %d in %s; %s"
-                    .formatted(
-                        process,
-                        process.core.currentRole(),
-                        process.core.lastIndex(),
-                        process.core.commitIndex(),
-                        process.state().appliedIndex(),
-                        process.configuration(),
-                        log))
+        .map(process ->
+            "%s %s last %d commit %d applied %d in %s; %s"
+                .formatted(
+                    process,
+                    process.core.currentRole(),
+                    process.core.lastIndex(),
+                    process.core.commitIndex(),
+                    process.state().appliedIndex(),
+                    process.configuration(),
+                    log))
         .orElse("%s %s; %s".formatted(host, whyDown(host), log));
   }
 

@@ -41,10 +41,8 @@ final class SnapshotStreams {
             .filter(kept -> kept.owner().equals(sender) && kept.snapshot().marker().equals(marker))
             .map(Checkpoint::snapshot)
             .findFirst()
-            .orElseThrow(
-                () ->
-                    new SimulationFailureException(
-                        "raft-S2", sender + " offers an unknown " + marker));
+            .orElseThrow(() ->
+                new SimulationFailureException("raft-S2", sender + " offers an unknown " + marker));
     Optional<MemberProcess> receiver = world.host(offer.to()).process();
     SnapshotStream stream = new SnapshotStream(sender, receiver, offer, snapshot);
     open.add(stream);

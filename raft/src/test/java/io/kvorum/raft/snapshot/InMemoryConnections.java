@@ -46,11 +46,10 @@ final class InMemoryConnections {
     BlockingQueue<Optional<SnapshotMessage>> back = new ArrayBlockingQueue<>(1000);
     Thread.ofPlatform()
         .daemon(true)
-        .start(
-            () -> {
-              inbox.serve(SnapshotFixture.SENDER, new Endpoint(forward, back, false));
-              back.add(EOF);
-            });
+        .start(() -> {
+          inbox.serve(SnapshotFixture.SENDER, new Endpoint(forward, back, false));
+          back.add(EOF);
+        });
     return new Endpoint(back, forward, true);
   }
 

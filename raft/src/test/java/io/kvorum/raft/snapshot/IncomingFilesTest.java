@@ -77,12 +77,11 @@ class IncomingFilesTest {
 
   @Test
   void syncFails_fileIsNotComplete() throws IOException {
-    disk.setHook(
-        (operation, _) -> {
-          if (operation == FaultyFiles.Operation.FORCE) {
-            throw new IOException("disk is gone");
-          }
-        });
+    disk.setHook((operation, _) -> {
+      if (operation == FaultyFiles.Operation.FORCE) {
+        throw new IOException("disk is gone");
+      }
+    });
 
     receive(0);
 

@@ -100,20 +100,18 @@ public final class AuthState {
           "unsupported auth status format version: " + status.getVersion());
     }
     NavigableMap<String, Role> roles = new TreeMap<>(BY_NAME);
-    records.forEach(
-        (key, bytes) -> {
-          if (key.startsWith(ROLE_PREFIX)) {
-            roles.put(key.substring(1).toStringUtf8(), parse(bytes, Role.parser()));
-          }
-        });
+    records.forEach((key, bytes) -> {
+      if (key.startsWith(ROLE_PREFIX)) {
+        roles.put(key.substring(1).toStringUtf8(), parse(bytes, Role.parser()));
+      }
+    });
     NavigableMap<String, Account> accounts = new TreeMap<>(BY_NAME);
-    records.forEach(
-        (key, bytes) -> {
-          if (key.startsWith(USER_PREFIX)) {
-            User user = parse(bytes, User.parser());
-            accounts.put(key.substring(1).toStringUtf8(), buildAccount(user, roles));
-          }
-        });
+    records.forEach((key, bytes) -> {
+      if (key.startsWith(USER_PREFIX)) {
+        User user = parse(bytes, User.parser());
+        accounts.put(key.substring(1).toStringUtf8(), buildAccount(user, roles));
+      }
+    });
     return new AuthState(status, accounts, roles);
   }
 
@@ -121,14 +119,12 @@ public final class AuthState {
   /// grows with it, and it can be quadratic in the size of the records.
   public static long countGrants(NavigableMap<ByteString, ByteString> records) {
     NavigableMap<String, Integer> permissions = new TreeMap<>(BY_NAME);
-    records.forEach(
-        (key, bytes) -> {
-          if (key.startsWith(ROLE_PREFIX)) {
-            permissions.put(
-                key.substring(1).toStringUtf8(),
-                parse(bytes, Role.parser()).getKeyPermissionCount());
-          }
-        });
+    records.forEach((key, bytes) -> {
+      if (key.startsWith(ROLE_PREFIX)) {
+        permissions.put(
+            key.substring(1).toStringUtf8(), parse(bytes, Role.parser()).getKeyPermissionCount());
+      }
+    });
     return records.entrySet().stream()
         .filter(record -> record.getKey().startsWith(USER_PREFIX))
         .flatMap(record -> parse(record.getValue(), User.parser()).getRolesList().stream())
@@ -284,10 +280,9 @@ public final class AuthState {
     boolean isCurrent = authRevision >= revision();
     if (account.isRoot()
         || leases.stream()
-            .allMatch(
-                lease ->
-                    leasedKeys.allMatch(
-                        lease, key -> isCurrent && account.hasPermission(accessType, key)))) {
+            .allMatch(lease ->
+                leasedKeys.allMatch(
+                    lease, key -> isCurrent && account.hasPermission(accessType, key)))) {
       return Optional.empty();
     }
     return Optional.of(isCurrent ? AuthError.PERMISSION_DENIED : AuthError.OLD_REVISION);
@@ -380,11 +375,10 @@ public final class AuthState {
   private NavigableMap<String, Account> rebuildAccounts(
       String role, NavigableMap<String, Role> next) {
     NavigableMap<String, Account> merged = new TreeMap<>(accounts);
-    merged.replaceAll(
-        (name, account) ->
-            account.user().getRolesList().contains(role)
-                ? buildAccount(account.user(), next)
-                : account);
+    merged.replaceAll((name, account) ->
+        account.user().getRolesList().contains(role)
+            ? buildAccount(account.user(), next)
+            : account);
     return merged;
   }
 }

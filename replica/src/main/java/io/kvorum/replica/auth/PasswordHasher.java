@@ -65,18 +65,17 @@ public final class PasswordHasher {
   private <T> CompletableFuture<T> run(BooleanSupplier isCanceled, Supplier<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
     try {
-      executor.execute(
-          () -> {
-            try {
-              if (isCanceled.getAsBoolean()) {
-                result.cancel(false);
-              } else {
-                result.complete(work.get());
-              }
-            } catch (RuntimeException | Error e) {
-              result.completeExceptionally(e);
-            }
-          });
+      executor.execute(() -> {
+        try {
+          if (isCanceled.getAsBoolean()) {
+            result.cancel(false);
+          } else {
+            result.complete(work.get());
+          }
+        } catch (RuntimeException | Error e) {
+          result.completeExceptionally(e);
+        }
+      });
     } catch (RejectedExecutionException e) {
       result.completeExceptionally(e);
     }

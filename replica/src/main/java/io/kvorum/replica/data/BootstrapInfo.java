@@ -46,12 +46,11 @@ public record BootstrapInfo(long clusterId, MemberId self, List<Member> members,
     List<Member> initialMembers =
         cluster.values().stream()
             .map(MemberIds::sortedUrls)
-            .map(
-                urls ->
-                    Member.newBuilder()
-                        .setId(MemberIds.computeMemberId(urls, token).value())
-                        .addAllPeerUrls(urls)
-                        .build())
+            .map(urls ->
+                Member.newBuilder()
+                    .setId(MemberIds.computeMemberId(urls, token).value())
+                    .addAllPeerUrls(urls)
+                    .build())
             .toList();
     long clusterId =
         MemberIds.computeClusterId(

@@ -289,11 +289,10 @@ public final class DataDirectory implements AutoCloseable {
     List<Path> copies = new ArrayList<>(new DamageMarker(path()).databases());
     for (Path directory : List.of(memberDirectory, wal)) {
       FileOperations.list(directory).stream()
-          .filter(
-              entry ->
-                  StaleFiles.isQuarantined(entry)
-                      || entry.endsWith(ETCD_ORIGINALS)
-                      || entry.endsWith(ETCD_STAGING))
+          .filter(entry ->
+              StaleFiles.isQuarantined(entry)
+                  || entry.endsWith(ETCD_ORIGINALS)
+                  || entry.endsWith(ETCD_STAGING))
           .forEach(copies::add);
     }
     return copies;

@@ -65,11 +65,10 @@ record DataDirectoryOpener(Path dataDirectory, Path memberDirectory, Path wal, S
       entries
           .filter(entry -> !entry.equals(memberDirectory) && !entry.endsWith(LOST_AND_FOUND))
           .sorted()
-          .forEach(
-              entry ->
-                  log.atWarn()
-                      .addKeyValue("path", entry)
-                      .log("found invalid file under data directory"));
+          .forEach(entry ->
+              log.atWarn()
+                  .addKeyValue("path", entry)
+                  .log("found invalid file under data directory"));
     }
     if (!FileOperations.exists(memberDirectory)) {
       var unused = DirectoryFiles.openDirectory(memberDirectory, syncMode);

@@ -86,9 +86,8 @@ public final class DiskMonitor {
   private Optional<String> checkStall(Duration threshold) {
     return stall()
         .filter(latency -> latency.compareTo(threshold) >= 0)
-        .map(
-            latency ->
-                "disk is stalled: a write has been pending for " + latency.toMillis() + " ms");
+        .map(latency ->
+            "disk is stalled: a write has been pending for " + latency.toMillis() + " ms");
   }
 
   private boolean isStalled(Duration latency) {

@@ -42,14 +42,13 @@ final class InterruptedTransfers {
     isDiskNeeded =
         disk.isKnown() && disk.freeBytes() < DiskBudget.headroomBytes(disk.reserveBytes());
     indexes.keySet().retainAll(members);
-    appliedIndexes.forEach(
-        (peer, appliedIndex) -> {
-          Long index = indexes.get(peer);
-          if (index != null && appliedIndex >= index) {
-            onInstalled.accept(peer, index);
-            indexes.remove(peer);
-          }
-        });
+    appliedIndexes.forEach((peer, appliedIndex) -> {
+      Long index = indexes.get(peer);
+      if (index != null && appliedIndex >= index) {
+        onInstalled.accept(peer, index);
+        indexes.remove(peer);
+      }
+    });
   }
 
   synchronized boolean isWorthResuming(MemberId peer, long index, long sizeBytes) {

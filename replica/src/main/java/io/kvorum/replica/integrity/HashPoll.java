@@ -29,11 +29,10 @@ record HashPoll(
     HashComparison latest = new HashComparison(Verdict.UNCONFIRMED, 0);
     for (Sample sample : own.stream().sorted(OLDEST_FIRST).toList()) {
       Map<MemberId, Long> hashes = new TreeMap<>();
-      peers.forEach(
-          (peer, samples) ->
-              samples.stream()
-                  .filter(other -> OLDEST_FIRST.compare(other, sample) == 0)
-                  .forEach(other -> hashes.put(peer, other.hash())));
+      peers.forEach((peer, samples) ->
+          samples.stream()
+              .filter(other -> OLDEST_FIRST.compare(other, sample) == 0)
+              .forEach(other -> hashes.put(peer, other.hash())));
       hashes.put(self, sample.hash());
       HashComparison vote =
           new HashComparison(HashVote.decide(self, voters, copies, hashes), sample.lastIndex());

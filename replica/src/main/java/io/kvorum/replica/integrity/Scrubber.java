@@ -215,12 +215,11 @@ public final class Scrubber implements AutoCloseable {
   private Optional<String> findAlteration(Path checkpoint, Runnable betweenSteps)
       throws IOException {
     return CheckpointVerifier.scrub(checkpoint, storage.tempDirectory(), betweenSteps)
-        .or(
-            () ->
-                storage.store().hasIntactMetadata()
-                    ? Optional.empty()
-                    : Optional.of(
-                        "the leases, users, roles or cluster metadata do not match their hash"));
+        .or(() ->
+            storage.store().hasIntactMetadata()
+                ? Optional.empty()
+                : Optional.of(
+                    "the leases, users, roles or cluster metadata do not match their hash"));
   }
 
   /// Runs etcd's initial corruption check: scrubs the database at full speed on the calling thread,

@@ -60,10 +60,9 @@ public final class RevisionReplayer {
 
   private Optional<Generation> find(ByteString key) {
     return Optional.ofNullable(written.get(key))
-        .or(
-            () ->
-                txn.get(key, Projection.METADATA)
-                    .map(kv -> new Generation(kv.createRevision(), kv.version())));
+        .or(() ->
+            txn.get(key, Projection.METADATA)
+                .map(kv -> new Generation(kv.createRevision(), kv.version())));
   }
 
   private void apply(Event event) {

@@ -179,14 +179,13 @@ final class LeaderLeases {
   private void failTimedOut(long nowNanos) {
     long timeoutNanos = limits.requestTimeout().toNanos();
     for (List<PendingKeepAlive> waiters : awaitingRevoke.values()) {
-      waiters.removeIf(
-          waiter -> {
-            boolean isTimedOut = nowNanos - waiter.enqueuedNanos() >= timeoutNanos;
-            if (isTimedOut) {
-              waiter.callback().onFailure(LeaseFailure.TIMED_OUT);
-            }
-            return isTimedOut;
-          });
+      waiters.removeIf(waiter -> {
+        boolean isTimedOut = nowNanos - waiter.enqueuedNanos() >= timeoutNanos;
+        if (isTimedOut) {
+          waiter.callback().onFailure(LeaseFailure.TIMED_OUT);
+        }
+        return isTimedOut;
+      });
     }
     awaitingRevoke.values().removeIf(List::isEmpty);
   }

@@ -121,9 +121,8 @@ public final class LeaseCommands {
     GrantedLease lease = GrantedLease.create(id, ttlSeconds, generation);
     leaseRegistry.grant(lease);
     store(lease, applyContext);
-    leader.ifPresent(
-        leaderLeases ->
-            leaderLeases.deadlines().onGranted(lease, applyContext.clock().getAsLong()));
+    leader.ifPresent(leaderLeases ->
+        leaderLeases.deadlines().onGranted(lease, applyContext.clock().getAsLong()));
     return new ApplyResult.Applied(
         LeaseGrantResponse.newBuilder().setID(id.value()).setTTL(ttlSeconds).build(),
         applyContext.batch().currentRevision());
@@ -187,11 +186,10 @@ public final class LeaseCommands {
         isClear
             ? leaseRegistry.clearRemainingTtl(id, generation)
             : leaseRegistry.setRemainingTtl(id, generation, checkpoint.getRemainingMillis());
-    updated.ifPresent(
-        lease -> {
-          store(lease, applyContext);
-          leader.ifPresent(leaderLeases -> leaderLeases.deadlines().onCheckpointChanged(lease));
-        });
+    updated.ifPresent(lease -> {
+      store(lease, applyContext);
+      leader.ifPresent(leaderLeases -> leaderLeases.deadlines().onCheckpointChanged(lease));
+    });
     if (isClear) {
       leaseRegistry
           .find(id)

@@ -55,15 +55,14 @@ public final class AlarmDisarmer {
     var unused =
         proposalTracker
             .propose("disarm NOSPACE alarm", LogCommand.newBuilder().setQuotaAlarm(command))
-            .whenComplete(
-                (result, failure) -> {
-                  if (result instanceof ApplyResult.Applied applied
-                      && applied.response() instanceof AlarmResponse cleared
-                      && cleared.getAlarmsCount() > 0) {
-                    actions.record(AutomaticActions.Kind.NOSPACE_DISARM, describe(member));
-                  }
-                  inFlight = false;
-                });
+            .whenComplete((result, failure) -> {
+              if (result instanceof ApplyResult.Applied applied
+                  && applied.response() instanceof AlarmResponse cleared
+                  && cleared.getAlarmsCount() > 0) {
+                actions.record(AutomaticActions.Kind.NOSPACE_DISARM, describe(member));
+              }
+              inFlight = false;
+            });
   }
 
   private String describe(MemberId member) {

@@ -52,12 +52,11 @@ public final class AutoCompactor {
     }
     policy
         .nextCompactRevision(nowNanos, currentRevision.getAsLong())
-        .ifPresent(
-            revision -> {
-              if (inFlight == null && isLeader.getAsBoolean()) {
-                propose(revision);
-              }
-            });
+        .ifPresent(revision -> {
+          if (inFlight == null && isLeader.getAsBoolean()) {
+            propose(revision);
+          }
+        });
   }
 
   private void propose(long revision) {
@@ -69,13 +68,12 @@ public final class AutoCompactor {
     inFlight =
         proposalTracker
             .propose("propose a compaction", LogCommand.newBuilder().setCompaction(compaction))
-            .handle(
-                (result, failure) ->
-                    new Outcome(
-                        revision,
-                        failure == null
-                            ? errorMessage(result)
-                            : Optional.ofNullable(failure.getMessage())));
+            .handle((result, failure) ->
+                new Outcome(
+                    revision,
+                    failure == null
+                        ? errorMessage(result)
+                        : Optional.ofNullable(failure.getMessage())));
   }
 
   private void logOutcome(Outcome outcome) {

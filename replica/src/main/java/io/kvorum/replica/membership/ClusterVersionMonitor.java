@@ -136,11 +136,10 @@ public final class ClusterVersionMonitor {
                         io.kvorum.replica.proto.command.ClusterVersion.newBuilder()
                             .setVersion(next.getClusterVersion())
                             .setFeatureLevel(next.getFeatureLevel())))
-            .thenRun(
-                () ->
-                    log.atInfo()
-                        .addKeyValue("cluster-version", next.getClusterVersion())
-                        .addKeyValue("feature-level", next.getFeatureLevel())
-                        .log("updated cluster version"));
+            .thenRun(() ->
+                log.atInfo()
+                    .addKeyValue("cluster-version", next.getClusterVersion())
+                    .addKeyValue("feature-level", next.getFeatureLevel())
+                    .log("updated cluster version"));
   }
 }

@@ -99,14 +99,13 @@ public record InitialCluster(
       }
     }
     Map<String, List<ListenUrl>> result = new TreeMap<>(members);
-    result.replaceAll(
-        (name, urls) ->
-            known.contains(urls)
-                ? urls
-                : known.stream()
-                    .filter(other -> haveSameAddresses(urls, other))
-                    .findFirst()
-                    .orElse(urls));
+    result.replaceAll((name, urls) ->
+        known.contains(urls)
+            ? urls
+            : known.stream()
+                .filter(other -> haveSameAddresses(urls, other))
+                .findFirst()
+                .orElse(urls));
     return result;
   }
 

@@ -133,12 +133,11 @@ public final class LearnerPromoter {
   private CompletableFuture<Void> promote(MemberId learner, Runnable onSuccess) {
     return proposalTracker
         .propose("promote a learner", LogCommand.newBuilder().setMemberChange(promotion(learner)))
-        .thenAccept(
-            result -> {
-              if (result instanceof ApplyResult.Applied) {
-                onSuccess.run();
-              }
-            });
+        .thenAccept(result -> {
+          if (result instanceof ApplyResult.Applied) {
+            onSuccess.run();
+          }
+        });
   }
 
   private static MemberChange promotion(MemberId learner) {

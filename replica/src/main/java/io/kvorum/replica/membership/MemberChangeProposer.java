@@ -148,12 +148,11 @@ public final class MemberChangeProposer {
   /// second.
   public void tick() {
     long now = ticks.incrementAndGet();
-    pending.forEach(
-        (token, change) -> {
-          if (now >= change.deadlineTick() && pending.remove(token, change)) {
-            change.respond(ErrorCode.NONE);
-          }
-        });
+    pending.forEach((token, change) -> {
+      if (now >= change.deadlineTick() && pending.remove(token, change)) {
+        change.respond(ErrorCode.NONE);
+      }
+    });
   }
 
   /// Returns whether a peer is allowed to request this change. Unknown change types and the

@@ -58,18 +58,17 @@ public final class MembershipCommands {
           applyContext);
     }
     find(attributes.getMemberId())
-        .ifPresent(
-            member ->
-                store(
-                    with(
-                        member.toBuilder()
-                            .setName(attributes.getName())
-                            .clearSettings()
-                            .addAllSettings(attributes.getSettingsList())
-                            .clearClientUrls()
-                            .addAllClientUrls(attributes.getClientUrlsList())
-                            .build()),
-                    applyContext));
+        .ifPresent(member ->
+            store(
+                with(
+                    member.toBuilder()
+                        .setName(attributes.getName())
+                        .clearSettings()
+                        .addAllSettings(attributes.getSettingsList())
+                        .clearClientUrls()
+                        .addAllClientUrls(attributes.getClientUrlsList())
+                        .build()),
+                applyContext));
     return new ApplyResult.Applied(
         MemberAttributes.getDefaultInstance(), applyContext.batch().currentRevision());
   }
@@ -152,11 +151,10 @@ public final class MembershipCommands {
       case REPLACED -> validate(change.getReplaced());
       case PROMOTED ->
           find(change.getPromoted())
-              .map(
-                  member ->
-                      member.getLearner()
-                          ? Optional.<MembershipError>empty()
-                          : Optional.of(MembershipError.NOT_A_LEARNER))
+              .map(member ->
+                  member.getLearner()
+                      ? Optional.<MembershipError>empty()
+                      : Optional.of(MembershipError.NOT_A_LEARNER))
               .orElse(Optional.of(MembershipError.MEMBER_NOT_FOUND));
       case SOLE_MEMBER, CHANGE_NOT_SET -> Optional.empty();
     };
@@ -290,12 +288,11 @@ public final class MembershipCommands {
   private Membership with(MemberChange.SoleMember request) {
     Member soleMember =
         find(request.getId())
-            .orElseGet(
-                () ->
-                    Member.newBuilder()
-                        .setId(request.getId())
-                        .addAllPeerUrls(request.getPeerUrlsList())
-                        .build());
+            .orElseGet(() ->
+                Member.newBuilder()
+                    .setId(request.getId())
+                    .addAllPeerUrls(request.getPeerUrlsList())
+                    .build());
     List<Long> removed = new ArrayList<>(membership.getRemovedList());
     removed.addAll(membership.getReplacedLearnersList());
     membership.getMembersList().forEach(member -> removed.add(member.getId()));

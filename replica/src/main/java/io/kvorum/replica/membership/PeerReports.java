@@ -34,14 +34,13 @@ public final class PeerReports {
             .setMemberId(self.value());
     known
         .all()
-        .forEach(
-            (member, peer) ->
-                report.addKnownPeers(
-                    PeerReport.KnownPeer.newBuilder()
-                        .setMemberId(member.value())
-                        .setStoreUuid(peer.storeUuid().toString())
-                        .setBootEpoch(peer.boot().epoch())
-                        .setBootId(peer.boot().id())));
+        .forEach((member, peer) ->
+            report.addKnownPeers(
+                PeerReport.KnownPeer.newBuilder()
+                    .setMemberId(member.value())
+                    .setStoreUuid(peer.storeUuid().toString())
+                    .setBootEpoch(peer.boot().epoch())
+                    .setBootId(peer.boot().id())));
     return report;
   }
 

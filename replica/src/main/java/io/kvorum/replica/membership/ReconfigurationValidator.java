@@ -96,10 +96,9 @@ public final class ReconfigurationValidator {
     return (int)
         cluster.get().membership().getMembersList().stream()
             .filter(Member::getLearner)
-            .filter(
-                member ->
-                    connections.isDisconnectedFor(
-                        new MemberId(member.getId()), INACTIVE_LEARNER_TIMEOUT))
+            .filter(member ->
+                connections.isDisconnectedFor(
+                    new MemberId(member.getId()), INACTIVE_LEARNER_TIMEOUT))
             .count();
   }
 

@@ -72,14 +72,13 @@ public final class PeerBroadcaster {
             completedFuture(request)
                 .thenCompose(handler)
                 .thenApply(Optional::of)
-                .exceptionally(
-                    failure -> {
-                      log.atWarn()
-                          .addKeyValue("method", name)
-                          .setCause(failure)
-                          .log("peer call failed");
-                      return Optional.empty();
-                    });
+                .exceptionally(failure -> {
+                  log.atWarn()
+                      .addKeyValue("method", name)
+                      .setCause(failure)
+                      .log("peer call failed");
+                  return Optional.empty();
+                });
     rpc.register(
         method,
         (request, replyExecutor, reply) -> {
@@ -93,21 +92,19 @@ public final class PeerBroadcaster {
                       replyExecutor);
         });
     return request ->
-        collect(
-            member ->
-                member.equals(self)
-                    ? local.apply(request)
-                    : rpc.call(member, method, request, TIMEOUT));
+        collect(member ->
+            member.equals(self)
+                ? local.apply(request)
+                : rpc.call(member, method, request, TIMEOUT));
   }
 
   private <RespT> CompletableFuture<List<MemberResponse<RespT>>> collect(
       Function<MemberId, CompletableFuture<Optional<RespT>>> call) {
     List<CompletableFuture<MemberResponse<RespT>>> responses =
         cluster.get().membership().getMembersList().stream()
-            .map(
-                member ->
-                    call.apply(new MemberId(member.getId()))
-                        .thenApply(response -> new MemberResponse<>(member, response)))
+            .map(member ->
+                call.apply(new MemberId(member.getId()))
+                    .thenApply(response -> new MemberResponse<>(member, response)))
             .toList();
     return CompletableFuture.allOf(responses.toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> responses.stream().map(CompletableFuture::join).toList());

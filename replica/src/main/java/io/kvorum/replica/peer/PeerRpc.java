@@ -295,12 +295,11 @@ public final class PeerRpc implements AutoCloseable {
 
   private void failAll(Predicate<PendingCall<?>> filter) {
     CallbackBatch tasks = new CallbackBatch();
-    pending.forEach(
-        (requestId, call) -> {
-          if (filter.test(call)) {
-            fail(requestId, new CallFailure.NoResponse(), tasks);
-          }
-        });
+    pending.forEach((requestId, call) -> {
+      if (filter.test(call)) {
+        fail(requestId, new CallFailure.NoResponse(), tasks);
+      }
+    });
     tasks.dispatch();
   }
 

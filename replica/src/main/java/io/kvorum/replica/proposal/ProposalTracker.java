@@ -273,12 +273,11 @@ public final class ProposalTracker implements AutoCloseable {
   /// ever be committed. If the put is still pending, it is not among them.
   public void onTermApplied(long term) {
     lateResults.onTermApplied(term);
-    pending.forEach(
-        (token, command) -> {
-          if (command.wasProposedBefore(term)) {
-            park(token);
-          }
-        });
+    pending.forEach((token, command) -> {
+      if (command.wasProposedBefore(term)) {
+        park(token);
+      }
+    });
     proposeParked();
   }
 
@@ -329,14 +328,13 @@ public final class ProposalTracker implements AutoCloseable {
     }
     boolean hasStalled = nowNanos - lastStallNanos < timeoutNanos;
     CallbackBatch tasks = new CallbackBatch();
-    pending.forEach(
-        (token, command) -> {
-          long elapsedNanos = nowNanos - command.submittedNanos;
-          if ((elapsedNanos >= timeoutNanos && !(hasStalled && command.isWithinDeadline()))
-              || (elapsedNanos >= UPGRADE_TIMEOUT_NANOS && requiresUpgrade(command))) {
-            expire(token, command, tasks);
-          }
-        });
+    pending.forEach((token, command) -> {
+      long elapsedNanos = nowNanos - command.submittedNanos;
+      if ((elapsedNanos >= timeoutNanos && !(hasStalled && command.isWithinDeadline()))
+          || (elapsedNanos >= UPGRADE_TIMEOUT_NANOS && requiresUpgrade(command))) {
+        expire(token, command, tasks);
+      }
+    });
     tasks.dispatch();
     if (leaderChanges.hasLeader()) {
       proposeParked();
@@ -347,14 +345,13 @@ public final class ProposalTracker implements AutoCloseable {
   /// installed, since it may include any of them. Called on the apply thread.
   public void onSnapshotInstalled() {
     CallbackBatch tasks = new CallbackBatch();
-    pending.forEach(
-        (token, command) -> {
-          PendingProposal superseded = command.isParked() ? null : pending.remove(token);
-          if (superseded != null) {
-            superseded.markCompleted();
-            superseded.fail(new ProposalFailure.SupersededBySnapshot(), tasks);
-          }
-        });
+    pending.forEach((token, command) -> {
+      PendingProposal superseded = command.isParked() ? null : pending.remove(token);
+      if (superseded != null) {
+        superseded.markCompleted();
+        superseded.fail(new ProposalFailure.SupersededBySnapshot(), tasks);
+      }
+    });
     tasks.dispatch();
   }
 
@@ -382,14 +379,13 @@ public final class ProposalTracker implements AutoCloseable {
   }
 
   private void proposeParked() {
-    pending.forEach(
-        (token, command) -> {
-          if (!requiresUpgrade(command)
-              && command.tryUnpark()
-              && !log.propose(token, command.kind, command.payload)) {
-            command.park();
-          }
-        });
+    pending.forEach((token, command) -> {
+      if (!requiresUpgrade(command)
+          && command.tryUnpark()
+          && !log.propose(token, command.kind, command.payload)) {
+        command.park();
+      }
+    });
     log.wake();
   }
 

@@ -53,11 +53,10 @@ public record ClusterState(
     Optional<ClusterVersion> version =
         meta.apply(ClusterMetaKey.CLUSTER_VERSION.key())
             .map(bytes -> ClusterMetaKey.CLUSTER_VERSION.parse(bytes, ClusterVersion.parser()));
-    version.ifPresent(
-        stored -> {
-          ClusterMetaKey.CLUSTER_VERSION.checkFormat(stored.getVersion(), FORMAT_VERSION);
-          FeatureLevel.checkSupported(stored.getFeatureLevel());
-        });
+    version.ifPresent(stored -> {
+      ClusterMetaKey.CLUSTER_VERSION.checkFormat(stored.getVersion(), FORMAT_VERSION);
+      FeatureLevel.checkSupported(stored.getFeatureLevel());
+    });
     Alarms alarms = meta.apply(ClusterMetaKey.ALARMS.key()).map(Alarms::decode).orElse(Alarms.NONE);
     Optional<StandbyRecord> standby =
         meta.apply(ClusterMetaKey.STANDBY.key())

@@ -61,12 +61,11 @@ class MergedPermissionsTest {
         .mapToObj(MergedPermissionsTest::key)
         .flatMap(key -> Stream.of(key, key.concat(key)))
         .filter(range::contains)
-        .allMatch(
-            key ->
-                permissions.stream()
-                    .filter(permission -> permission.getPermType() != Permission.Type.WRITE)
-                    .map(each -> KeyRange.of(each.getKey(), each.getRangeEnd()))
-                    .anyMatch(permitted -> permitted.contains(key)));
+        .allMatch(key ->
+            permissions.stream()
+                .filter(permission -> permission.getPermType() != Permission.Type.WRITE)
+                .map(each -> KeyRange.of(each.getKey(), each.getRangeEnd()))
+                .anyMatch(permitted -> permitted.contains(key)));
   }
 
   private Permission permission() {

@@ -21,10 +21,9 @@ class ForceNewClusterTest {
         new RecoveredLog(
             HardState.NONE, Optional.empty(), EntryId.NONE, EntryId.NONE, List.of(), 1);
 
-    assertThatThrownBy(
-            () ->
-                ForceNewCluster.buildWrite(
-                    empty, identity, new MemberStorage.ForcedRecovery(List.of(), 0), 7))
+    assertThatThrownBy(() ->
+            ForceNewCluster.buildWrite(
+                empty, identity, new MemberStorage.ForcedRecovery(List.of(), 0), 7))
         .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining("received none of its data");
   }

@@ -109,22 +109,20 @@ class SnapshotRecoveryTest {
   }
 
   private void recordInLog(EntryId last, List<Entry> entries) throws Exception {
-    start(
-        files ->
-            files
-                .openedLog()
-                .log()
-                .append(
-                    List.of(
-                        new Persist(
-                            1,
-                            Optional.of(
-                                new HardState(
-                                    new TermAndVote(last.term(), Optional.empty()), last.index())),
-                            entries,
-                            Optional.of(
-                                new SnapshotMetadata(
-                                    last, ClusterState.toConfiguration(members)))))));
+    start(files ->
+        files
+            .openedLog()
+            .log()
+            .append(
+                List.of(
+                    new Persist(
+                        1,
+                        Optional.of(
+                            new HardState(
+                                new TermAndVote(last.term(), Optional.empty()), last.index())),
+                        entries,
+                        Optional.of(
+                            new SnapshotMetadata(last, ClusterState.toConfiguration(members)))))));
   }
 
   private void assertStartsAt(EntryId applied, String... databases) throws Exception {
@@ -256,37 +254,34 @@ class SnapshotRecoveryTest {
     recordInLog(LAST);
     putSnapshot(LAST, member.resolve(INSTALLED));
     EntryId later = new EntryId(6, 50);
-    start(
-        files -> {
-          putSnapshot(later, snapshots.resolve("received-0000000000000006-0000000000000032"));
-          SnapshotMetadata marker =
-              new SnapshotMetadata(later, ClusterState.toConfiguration(members));
-          files.snapshots().install(marker);
-          assertThat(files.appliedState().applied()).isEqualTo(later);
-          while (Files.exists(member.resolve(INSTALLED))) {
-            Thread.onSpinWait();
-          }
-          assertThat(files.snapshots().snapshotDirectory().received()).isEmpty();
-        });
+    start(files -> {
+      putSnapshot(later, snapshots.resolve("received-0000000000000006-0000000000000032"));
+      SnapshotMetadata marker = new SnapshotMetadata(later, ClusterState.toConfiguration(members));
+      files.snapshots().install(marker);
+      assertThat(files.appliedState().applied()).isEqualTo(later);
+      while (Files.exists(member.resolve(INSTALLED))) {
+        Thread.onSpinWait();
+      }
+      assertThat(files.snapshots().snapshotDirectory().received()).isEmpty();
+    });
   }
 
   @Test
   void storeCheckpoint_markerHasLastEntryAndVoters() throws Exception {
-    start(
-        files -> {
-          StoreSnapshots state = files.snapshots();
-          Path dir = snapshots.resolve("outgoing-1");
+    start(files -> {
+      StoreSnapshots state = files.snapshots();
+      Path dir = snapshots.resolve("outgoing-1");
 
-          SnapshotMetadata marker = state.checkpoint(dir, Extent.USUAL);
+      SnapshotMetadata marker = state.checkpoint(dir, Extent.USUAL);
 
-          assertThat(marker)
-              .isEqualTo(
-                  new SnapshotMetadata(new EntryId(1, 1), ClusterState.toConfiguration(members)));
-          state.verify(dir, marker);
-          assertThatThrownBy(
-                  () -> state.verify(dir, new SnapshotMetadata(LAST, marker.configuration())))
-              .isInstanceOf(IOException.class);
-          FileOperations.deleteTree(dir);
-        });
+      assertThat(marker)
+          .isEqualTo(
+              new SnapshotMetadata(new EntryId(1, 1), ClusterState.toConfiguration(members)));
+      state.verify(dir, marker);
+      assertThatThrownBy(
+              () -> state.verify(dir, new SnapshotMetadata(LAST, marker.configuration())))
+          .isInstanceOf(IOException.class);
+      FileOperations.deleteTree(dir);
+    });
   }
 }

@@ -75,14 +75,13 @@ class StaleFilesTest {
       Files.move(member.resolve(file), target);
     }
 
-    assertThatThrownBy(
-            () ->
-                DataDirectory.open(
-                    data,
-                    Optional.empty(),
-                    () -> {
-                      throw new DataDirectoryException("asked to bootstrap");
-                    }))
+    assertThatThrownBy(() ->
+            DataDirectory.open(
+                data,
+                Optional.empty(),
+                () -> {
+                  throw new DataDirectoryException("asked to bootstrap");
+                }))
         .hasMessage("asked to bootstrap");
     assertAllQuarantined();
   }

@@ -127,13 +127,11 @@ class ChangeRouterTest {
     assertThat(one.raft.all).isEmpty();
     assertThat(two.raft.all)
         .singleElement()
-        .satisfies(
-            proposedChange ->
-                assertThat(proposedChange.change())
-                    .isEqualTo(
-                        new ConfigChange.Alter(
-                            List.of(new Step.Remove(new MemberId(LEARNER))),
-                            Transition.AUTOMATIC)));
+        .satisfies(proposedChange ->
+            assertThat(proposedChange.change())
+                .isEqualTo(
+                    new ConfigChange.Alter(
+                        List.of(new Step.Remove(new MemberId(LEARNER))), Transition.AUTOMATIC)));
   }
 
   private static MemberChange.Builder replaceChange() {

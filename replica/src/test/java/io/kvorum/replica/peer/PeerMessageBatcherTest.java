@@ -45,15 +45,13 @@ class PeerMessageBatcherTest {
     List<PeerMessageBatcher.OutboundMessage> batches = batcher.drain();
 
     assertThat(batches)
-        .allSatisfy(
-            sent ->
-                assertThat(sent.message().getSerializedSize())
-                    .isLessThanOrEqualTo(WireCodec.MAX_SERVER_MESSAGE_BYTES));
+        .allSatisfy(sent ->
+            assertThat(sent.message().getSerializedSize())
+                .isLessThanOrEqualTo(WireCodec.MAX_SERVER_MESSAGE_BYTES));
     assertThat(batches.subList(0, batches.size() - 1))
-        .allSatisfy(
-            sent ->
-                assertThat(sent.message().getSerializedSize())
-                    .isGreaterThan(WireCodec.MAX_SERVER_MESSAGE_BYTES / 2));
+        .allSatisfy(sent ->
+            assertThat(sent.message().getSerializedSize())
+                .isGreaterThan(WireCodec.MAX_SERVER_MESSAGE_BYTES / 2));
     assertThat(batches.stream().flatMap(sent -> sent.message().getRequestsList().stream()))
         .extracting(CallRequest::getRequestId)
         .containsExactlyElementsOf(LongStream.range(0, each).boxed().toList());

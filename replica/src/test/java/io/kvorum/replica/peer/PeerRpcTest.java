@@ -76,11 +76,10 @@ class PeerRpcTest {
     var first = peerHandler.keepAlives.getFirst();
     first
         .replyExecutor()
-        .execute(
-            () -> {
-              peerHandler.keepAlives.getLast().reply().respond(NOT_FOUND);
-              first.reply().respond(RENEWED);
-            });
+        .execute(() -> {
+          peerHandler.keepAlives.getLast().reply().respond(NOT_FOUND);
+          first.reply().respond(RENEWED);
+        });
     settle();
 
     assertThat(outcomes.all).containsExactly(NOT_FOUND, RENEWED);

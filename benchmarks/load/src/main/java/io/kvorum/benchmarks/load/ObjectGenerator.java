@@ -31,7 +31,8 @@ public final class ObjectGenerator implements ValueGenerator {
           api auth backend billing broker cache catalog checkout client cluster config database \
           endpoint events export frontend gateway host index ingest kafka level limit log metrics \
           orders password payments pool port proxy queue redis region retry search secret service \
-          session shard storage timeout token tracing url user version worker"""
+          session shard storage timeout token tracing url user version worker\
+          """
               .split(" ", -1));
 
   private final List<Template> templates;

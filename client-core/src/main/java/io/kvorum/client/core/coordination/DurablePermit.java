@@ -160,12 +160,11 @@ public final class DurablePermit implements PermitHandle {
     onUntracked.accept(this);
     store
         .serialExecutor()
-        .execute(
-            () ->
-                sequencer.submit(
-                    ignored -> store.txn(key.deleteTxn()),
-                    response -> deleted.complete(null),
-                    deleted::completeExceptionally));
+        .execute(() ->
+            sequencer.submit(
+                ignored -> store.txn(key.deleteTxn()),
+                response -> deleted.complete(null),
+                deleted::completeExceptionally));
     return deleted.copy();
   }
 }

@@ -54,13 +54,12 @@ public final class LockHandle implements PermitHandle, AutoCloseable {
     this.key = key;
     this.sequencer = new RequestSequencer(session.store());
     var unused =
-        acquired.whenComplete(
-            (handle, failure) -> {
-              enqueued.complete(null);
-              if (handle != this && !released) {
-                close();
-              }
-            });
+        acquired.whenComplete((handle, failure) -> {
+          enqueued.complete(null);
+          if (handle != this && !released) {
+            close();
+          }
+        });
   }
 
   /// Completes when the key is known to be waiting behind others, or [#acquired()] is done.
@@ -119,12 +118,11 @@ public final class LockHandle implements PermitHandle, AutoCloseable {
     return session
         .store()
         .txn(queuedKey().updateTxn(value, session.lease()))
-        .thenAccept(
-            response -> {
-              if (!response.getSucceeded()) {
-                throw LockLostException.keyDeleted();
-              }
-            });
+        .thenAccept(response -> {
+          if (!response.getSucceeded()) {
+            throw LockLostException.keyDeleted();
+          }
+        });
   }
 
   /// Releases the lock or leaves the queue. If the cluster is unreachable, the request is retried
@@ -152,11 +150,10 @@ public final class LockHandle implements PermitHandle, AutoCloseable {
     session
         .store()
         .serialExecutor()
-        .execute(
-            () -> {
-              stopsWaiting = true;
-              leaveIfStillWaiting();
-            });
+        .execute(() -> {
+          stopsWaiting = true;
+          leaveIfStillWaiting();
+        });
     return acquired
         .thenApply(handle -> true)
         .exceptionallyCompose(failure -> dequeued.thenApply(ignored -> false));
@@ -208,17 +205,16 @@ public final class LockHandle implements PermitHandle, AutoCloseable {
     var unused =
         store
             .txn(contender.enqueueTxn(key, session.lease()))
-            .whenComplete(
-                (response, failure) -> {
-                  if (failure == null) {
-                    attempt.complete(response);
-                    return;
-                  }
-                  if (!(failure instanceof RpcException e && e.outcome() == Outcome.NOT_APPLIED)) {
-                    mayHavePendingEnqueue = true;
-                  }
-                  attempt.completeExceptionally(failure);
-                });
+            .whenComplete((response, failure) -> {
+              if (failure == null) {
+                attempt.complete(response);
+                return;
+              }
+              if (!(failure instanceof RpcException e && e.outcome() == Outcome.NOT_APPLIED)) {
+                mayHavePendingEnqueue = true;
+              }
+              attempt.completeExceptionally(failure);
+            });
     return attempt;
   }
 
@@ -327,14 +323,13 @@ public final class LockHandle implements PermitHandle, AutoCloseable {
       return;
     }
     released = true;
-    session.dispatch(
-        () -> {
-          if (!acquired.completeExceptionally(reason)) {
-            lost.complete(
-                reason instanceof LockLostException lockLost
-                    ? lockLost
-                    : new LockLostException("lock ownership is unknown", reason));
-          }
-        });
+    session.dispatch(() -> {
+      if (!acquired.completeExceptionally(reason)) {
+        lost.complete(
+            reason instanceof LockLostException lockLost
+                ? lockLost
+                : new LockLostException("lock ownership is unknown", reason));
+      }
+    });
   }
 }

@@ -218,11 +218,10 @@ public record QueuedKey(ByteString name, ByteString key, long createRevision) {
     // can turn a contender into data.
     List<WatchSpec> changes =
         watched.stream()
-            .map(
-                keys ->
-                    contender.ignoresOtherKeys() && keys.end().isEmpty()
-                        ? WatchSpec.of(keys)
-                        : WatchSpec.of(keys).withoutPuts())
+            .map(keys ->
+                contender.ignoresOtherKeys() && keys.end().isEmpty()
+                    ? WatchSpec.of(keys)
+                    : WatchSpec.of(keys).withoutPuts())
             .map(watch -> watch.from(header.getRevision() + 1))
             .toList();
     sequencer.submit(

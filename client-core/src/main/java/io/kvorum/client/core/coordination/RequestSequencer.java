@@ -49,31 +49,28 @@ public final class RequestSequencer {
     current = attempt;
     Executor executor = currentGenerationExecutor(coordinationStore.serialExecutor());
     var unused =
-        attempt.whenComplete(
-            (response, failure) ->
-                executor.execute(
-                    () -> {
-                      if (failure == null) {
-                        onSuccess.accept(response);
-                      } else if (coordinationStore.isRetryable(failure)) {
-                        coordinationStore.schedule(
-                            () -> submit(request, onSuccess, onFailure), RETRY_DELAY, executor);
-                      } else {
-                        onFailure.accept(failure);
-                      }
-                    }));
+        attempt.whenComplete((response, failure) ->
+            executor.execute(() -> {
+              if (failure == null) {
+                onSuccess.accept(response);
+              } else if (coordinationStore.isRetryable(failure)) {
+                coordinationStore.schedule(
+                    () -> submit(request, onSuccess, onFailure), RETRY_DELAY, executor);
+              } else {
+                onFailure.accept(failure);
+              }
+            }));
   }
 
   /// Returns an executor that drops its tasks once the current request is superseded.
   private Executor currentGenerationExecutor(Executor executor) {
     long expectedGeneration = generation;
     return task ->
-        executor.execute(
-            () -> {
-              if (!stopped && generation == expectedGeneration) {
-                task.run();
-              }
-            });
+        executor.execute(() -> {
+          if (!stopped && generation == expectedGeneration) {
+            task.run();
+          }
+        });
   }
 
   /// Cancels the request in flight. No further callbacks are made.

@@ -96,15 +96,14 @@ public final class Session implements AutoCloseable {
     LockHandle handle = register(contender, leaseKey);
     coordinationStore
         .serialExecutor()
-        .execute(
-            () -> {
-              if (isTerminated) {
-                unregister(handle);
-                handle.onSessionTerminated(new LockLostException("the session has terminated"));
-              } else {
-                handle.enqueue();
-              }
-            });
+        .execute(() -> {
+          if (isTerminated) {
+            unregister(handle);
+            handle.onSessionTerminated(new LockLostException("the session has terminated"));
+          } else {
+            handle.enqueue();
+          }
+        });
     return handle;
   }
 

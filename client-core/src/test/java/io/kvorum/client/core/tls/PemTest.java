@@ -197,10 +197,9 @@ class PemTest {
 
   @Test
   void corruptCertificate_read_isRejected() {
-    assertThatThrownBy(
-            () ->
-                Pem.certificates(
-                    bytes("-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n")))
+    assertThatThrownBy(() ->
+            Pem.certificates(
+                bytes("-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n")))
         .isInstanceOf(CertificateException.class);
   }
 }

@@ -27,14 +27,12 @@ class TlsMismatchExceptionTest {
 
   @Test
   void alert_fromJdkOrBoringSsl_isExplainedWithoutClassNames() {
-    EXPLANATIONS.forEach(
-        (alert, explanation) -> {
-          Status failure =
-              Status.UNAVAILABLE.withCause(new IOException(new SSLHandshakeException(alert)));
+    EXPLANATIONS.forEach((alert, explanation) -> {
+      Status failure =
+          Status.UNAVAILABLE.withCause(new IOException(new SSLHandshakeException(alert)));
 
-          assertThat(TlsMismatchException.fromStatus(failure).orElseThrow())
-              .hasMessage(explanation);
-        });
+      assertThat(TlsMismatchException.fromStatus(failure).orElseThrow()).hasMessage(explanation);
+    });
   }
 
   @Test

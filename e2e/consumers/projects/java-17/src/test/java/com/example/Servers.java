@@ -50,14 +50,13 @@ final class Servers {
 
   private static void inBackground(IoTask task) {
     Thread thread =
-        new Thread(
-            () -> {
-              try {
-                task.run();
-              } catch (IOException closed) {
-                // The connection or the listener has closed, so the task is done.
-              }
-            });
+        new Thread(() -> {
+          try {
+            task.run();
+          } catch (IOException closed) {
+            // The connection or the listener has closed, so the task is done.
+          }
+        });
     thread.setDaemon(true);
     thread.start();
   }

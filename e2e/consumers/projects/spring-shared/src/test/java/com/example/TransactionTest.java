@@ -56,12 +56,11 @@ class TransactionTest {
     context =
         new SpringApplicationBuilder(Transactions.class)
             .properties("kvorum.election=jobs", "kvorum.shutdown-timeout=0s", "kvorum.timeout=1m")
-            .initializers(
-                (GenericApplicationContext beans) -> {
-                  beans.registerBean(
-                      JdbcTransactionManager.class, () -> new JdbcTransactionManager(database));
-                  beans.registerBean(Jobs.class, () -> new Jobs(() -> job.run()));
-                })
+            .initializers((GenericApplicationContext beans) -> {
+              beans.registerBean(
+                  JdbcTransactionManager.class, () -> new JdbcTransactionManager(database));
+              beans.registerBean(Jobs.class, () -> new Jobs(() -> job.run()));
+            })
             .run();
     jobs = context.getBean(Jobs.class);
     await().forever().until(context.getBean(LeaderElection.class)::isLeader);

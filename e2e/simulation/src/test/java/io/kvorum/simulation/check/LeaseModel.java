@@ -40,14 +40,12 @@ public final class LeaseModel {
 
   public LeaseModel(AppliedHistory history, KvChecker kv) {
     this.history = history;
-    history.addListener(
-        revision ->
-            endedLease(history.store().eventsAt(revision))
-                .ifPresent(
-                    id -> {
-                      kv.explain(revision);
-                      onEnded(id, revision);
-                    }));
+    history.addListener(revision ->
+        endedLease(history.store().eventsAt(revision))
+            .ifPresent(id -> {
+              kv.explain(revision);
+              onEnded(id, revision);
+            }));
   }
 
   public static ByteString markerKey(long id) {

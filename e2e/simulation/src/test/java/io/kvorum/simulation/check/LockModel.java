@@ -24,18 +24,17 @@ public final class LockModel {
 
   public LockModel(AppliedHistory history, KvChecker kv) {
     this.store = history.store();
-    history.addListener(
-        revision -> {
-          List<Event> events = store.eventsAt(revision);
-          ByteString key = events.getFirst().getKv().getKey();
-          if (events.size() == 1 && key.startsWith(QUEUE)) {
-            kv.explain(revision);
-            LOCK.check(
-                !held.contains(key) || events.getFirst().getType() == Event.EventType.PUT,
-                "%s was deleted while it held the lock",
-                key.toStringUtf8());
-          }
-        });
+    history.addListener(revision -> {
+      List<Event> events = store.eventsAt(revision);
+      ByteString key = events.getFirst().getKv().getKey();
+      if (events.size() == 1 && key.startsWith(QUEUE)) {
+        kv.explain(revision);
+        LOCK.check(
+            !held.contains(key) || events.getFirst().getType() == Event.EventType.PUT,
+            "%s was deleted while it held the lock",
+            key.toStringUtf8());
+      }
+    });
   }
 
   /// Returns whether the lease has a key in the queue.

@@ -163,17 +163,16 @@ public final class Agent implements ClassFileTransformer {
     if (owner.equals(CHANNEL_ID) && method.equals("hashCode")) {
       return replacingBody(code -> code.iconst_0().ireturn());
     }
-    return MethodTransform.transformingCode(
-        (code, element) -> {
-          // Netty measures time from when it was loaded, which would depend on the first seed.
-          if (method.equals("<clinit>")
-              && element instanceof InvokeInstruction call
-              && nameOf(call.method()).equals("java/lang/System.nanoTime")) {
-            code.lconst_0();
-          } else {
-            rewrite(owner, code, element);
-          }
-        });
+    return MethodTransform.transformingCode((code, element) -> {
+      // Netty measures time from when it was loaded, which would depend on the first seed.
+      if (method.equals("<clinit>")
+          && element instanceof InvokeInstruction call
+          && nameOf(call.method()).equals("java/lang/System.nanoTime")) {
+        code.lconst_0();
+      } else {
+        rewrite(owner, code, element);
+      }
+    });
   }
 
   private static boolean needsRewrite(String name, ClassModel model) {

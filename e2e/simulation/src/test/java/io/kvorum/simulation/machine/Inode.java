@@ -100,14 +100,13 @@ final class Inode {
 
   /// Takes over the entries of another directory, recursively.
   void merge(Inode other) {
-    other.entries.forEach(
-        (name, child) -> {
-          Inode own = entries.get(name);
-          if (own != null && own.isDirectory && child.isDirectory) {
-            own.merge(child);
-          } else {
-            entries.put(name, child);
-          }
-        });
+    other.entries.forEach((name, child) -> {
+      Inode own = entries.get(name);
+      if (own != null && own.isDirectory && child.isDirectory) {
+        own.merge(child);
+      } else {
+        entries.put(name, child);
+      }
+    });
   }
 }

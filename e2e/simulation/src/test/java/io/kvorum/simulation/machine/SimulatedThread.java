@@ -85,11 +85,10 @@ final class SimulatedThread implements Executor, BiFunction<Runnable, Long, Futu
             .name(name)
             .inheritInheritableThreadLocals(false)
             .uncaughtExceptionHandler((_, error) -> scheduler.fail(error))
-            .unstarted(
-                () -> {
-                  Threads.substitute((_, child, childName) -> process.newThread(childName, child));
-                  task.run();
-                });
+            .unstarted(() -> {
+              Threads.substitute((_, child, childName) -> process.newThread(childName, child));
+              task.run();
+            });
     RANDOM_SEED.set(thread, scheduler.random().nextLong());
     RANDOM_PROBE.set(thread, 1);
     scheduler.register(this);

@@ -74,16 +74,15 @@ final class TimelineLogger extends LegacyAbstractLogger implements LoggingEventA
     Timeline timeline = Scheduler.current().timeline();
     timeline.count(message);
     SimulatedProcess.current().appendToLog(message + " " + fields);
-    timeline.print(
-        () -> {
-          StringWriter line = new StringWriter();
-          line.append(MessageFormatter.basicArrayFormat(message, arguments));
-          fields.forEach(field -> line.append(" ").append(field.toString()));
-          if (cause != null) {
-            cause.printStackTrace(new PrintWriter(line.append(" ")));
-          }
-          return line.toString();
-        });
+    timeline.print(() -> {
+      StringWriter line = new StringWriter();
+      line.append(MessageFormatter.basicArrayFormat(message, arguments));
+      fields.forEach(field -> line.append(" ").append(field.toString()));
+      if (cause != null) {
+        cause.printStackTrace(new PrintWriter(line.append(" ")));
+      }
+      return line.toString();
+    });
   }
 
   @Override

@@ -234,10 +234,9 @@ final class Ledger {
     }
     boolean isBumped = write.revision / UNCONFIRMED_BUMP != revision / UNCONFIRMED_BUMP;
     return promotions.stream()
-        .filter(
-            it ->
-                write.site.lineage().anyMatch(it.standby()::equals)
-                    != site.lineage().anyMatch(it.standby()::equals))
+        .filter(it ->
+            write.site.lineage().anyMatch(it.standby()::equals)
+                != site.lineage().anyMatch(it.standby()::equals))
         .flatMap(promotion -> findExcuse(promotion, isBumped).stream())
         .findFirst()
         .or(() -> findDivergence(write.site))

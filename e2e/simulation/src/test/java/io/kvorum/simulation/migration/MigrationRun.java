@@ -118,13 +118,12 @@ public final class MigrationRun {
     operators.add(new Procedures(platform, ledger, site));
     for (Server server : site.servers()) {
       Prober prober = new Prober(platform, ledger, site, server);
-      platform.fork(
-          () -> {
-            while (!isOver) {
-              prober.probe();
-              platform.sleep(platform.random().nextLong(100, 1_200));
-            }
-          });
+      platform.fork(() -> {
+        while (!isOver) {
+          prober.probe();
+          platform.sleep(platform.random().nextLong(100, 1_200));
+        }
+      });
     }
     return operators.getLast();
   }

@@ -133,10 +133,9 @@ final class Procedures {
         site.anyServer()
             .call(client -> client.maintenance().alarms())
             .map(AlarmResponse::getAlarmsList);
-    alarms.ifPresent(
-        active ->
-            ledger.checkFences(
-                site, active.stream().map(AlarmMember::getMemberID).collect(Collectors.toSet())));
+    alarms.ifPresent(active ->
+        ledger.checkFences(
+            site, active.stream().map(AlarmMember::getMemberID).collect(Collectors.toSet())));
     return alarms.orElse(List.of());
   }
 

@@ -158,11 +158,8 @@ public final class Client {
       scheduler.timeline().count(status.isOk() ? "call succeeded" : "call failed");
       scheduler
           .timeline()
-          .print(
-              () ->
-                  member
-                      + " -> "
-                      + (status.isOk() ? show(response.orElse(null)) : describe(status)));
+          .print(() ->
+              member + " -> " + (status.isOk() ? show(response.orElse(null)) : describe(status)));
       if (status.getCode() == Status.Code.UNAVAILABLE
           || status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
         unavailable.add(member);

@@ -34,16 +34,15 @@ final class LockWorkload {
     shared.think();
     leases
         .grant()
-        .ifPresent(
-            lease -> {
-              isSettled = true;
-              while (!shared.isStopping() && hold(lease) && isSettled && leases.renew(lease)) {
-                shared.think();
-              }
-              if (scheduler.chance(0.7)) {
-                leases.revoke(lease);
-              }
-            });
+        .ifPresent(lease -> {
+          isSettled = true;
+          while (!shared.isStopping() && hold(lease) && isSettled && leases.renew(lease)) {
+            shared.think();
+          }
+          if (scheduler.chance(0.7)) {
+            leases.revoke(lease);
+          }
+        });
   }
 
   private Client.PendingCall<LockRequest, LockResponse> sendLock(long lease) {

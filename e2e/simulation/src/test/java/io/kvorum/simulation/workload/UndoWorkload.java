@@ -134,9 +134,8 @@ final class UndoWorkload {
       List<String> actual =
           responses.get().stream()
               .flatMap(response -> response.getChangesList().stream())
-              .map(
-                  change ->
-                      change.getRevision().getRevision() + "/" + change.getVersion().getVersion())
+              .map(change ->
+                  change.getRevision().getRevision() + "/" + change.getVersion().getVersion())
               .toList();
       List<String> expected =
           shared.history.changes(key, from, to).stream()

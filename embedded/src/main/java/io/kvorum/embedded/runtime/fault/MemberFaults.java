@@ -37,11 +37,10 @@ public final class MemberFaults implements ServerHooks {
   public Fault isolate() {
     isolations.incrementAndGet();
     peers.forEach(this::updatePeer);
-    return injector.track(
-        () -> {
-          isolations.decrementAndGet();
-          peers.forEach(this::updatePeer);
-        });
+    return injector.track(() -> {
+      isolations.decrementAndGet();
+      peers.forEach(this::updatePeer);
+    });
   }
 
   public boolean isIsolated() {
@@ -52,11 +51,10 @@ public final class MemberFaults implements ServerHooks {
   public Fault blockClients() {
     blocks.incrementAndGet();
     clients.forEach(this::updateClient);
-    return injector.track(
-        () -> {
-          blocks.decrementAndGet();
-          clients.forEach(this::updateClient);
-        });
+    return injector.track(() -> {
+      blocks.decrementAndGet();
+      clients.forEach(this::updateClient);
+    });
   }
 
   /// See [TestMember#delayClients].
@@ -68,11 +66,10 @@ public final class MemberFaults implements ServerHooks {
     }
     delays.add(delay);
     clients.forEach(this::updateClient);
-    return injector.track(
-        () -> {
-          delays.remove(delay);
-          clients.forEach(this::updateClient);
-        });
+    return injector.track(() -> {
+      delays.remove(delay);
+      clients.forEach(this::updateClient);
+    });
   }
 
   /// See [TestMember#resetConnections].

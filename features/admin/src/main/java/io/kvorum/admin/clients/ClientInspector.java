@@ -169,14 +169,13 @@ public final class ClientInspector {
   }
 
   private static BoolValue close(Optional<ConnectionAccount> found) {
-    found.ifPresent(
-        connection -> {
-          connection.close(); // so that it is no longer listed when the caller gets the response
-          connection.disconnect();
-          log.atInfo()
-              .addKeyValue("address", connection.activity().address())
-              .log("closed a client connection at an operator's request");
-        });
+    found.ifPresent(connection -> {
+      connection.close(); // so that it is no longer listed when the caller gets the response
+      connection.disconnect();
+      log.atInfo()
+          .addKeyValue("address", connection.activity().address())
+          .log("closed a client connection at an operator's request");
+    });
     return BoolValue.of(found.isPresent());
   }
 

@@ -83,11 +83,10 @@ final class ConnectionReporter {
             .skip(offset)
             .limit(limit)
             .map(Map.Entry::getKey)
-            .map(
-                connection ->
-                    CompletableFuture.supplyAsync(
-                        () -> describe(connection, streams.getOrDefault(connection, List.of())),
-                        connection.activity().loop()))
+            .map(connection ->
+                CompletableFuture.supplyAsync(
+                    () -> describe(connection, streams.getOrDefault(connection, List.of())),
+                    connection.activity().loop()))
             .toList();
     return CompletableFuture.allOf(descriptions.toArray(CompletableFuture<?>[]::new))
         .thenApplyAsync(done -> assemble(open.size(), descriptions), executor);

@@ -69,10 +69,9 @@ public final class LoadRecorder extends ServerStreamTracer.Factory implements Se
   /// Asks each event loop for its recent load.
   List<CompletableFuture<LoadSummary>> summarize() {
     return windows.entrySet().stream()
-        .map(
-            entry ->
-                CompletableFuture.supplyAsync(
-                    () -> entry.getValue().summarize(nanoClock.getAsLong()), entry.getKey()))
+        .map(entry ->
+            CompletableFuture.supplyAsync(
+                () -> entry.getValue().summarize(nanoClock.getAsLong()), entry.getKey()))
         .toList();
   }
 }

@@ -48,22 +48,20 @@ final class LoadSummary {
 
   List<ClientLoad> busiestClients(int limit) {
     return busiest(clients, limit)
-        .map(
-            entry ->
-                ClientLoad.newBuilder()
-                    .setHost(entry.getKey().host())
-                    .setPrincipal(entry.getKey().principal())
-                    .setUserAgent(entry.getKey().userAgent())
-                    .setLoad(entry.getValue())
-                    .build())
+        .map(entry ->
+            ClientLoad.newBuilder()
+                .setHost(entry.getKey().host())
+                .setPrincipal(entry.getKey().principal())
+                .setUserAgent(entry.getKey().userAgent())
+                .setLoad(entry.getValue())
+                .build())
         .toList();
   }
 
   List<PrefixLoad> busiestPrefixes(int limit) {
     return busiest(prefixes, limit)
-        .map(
-            entry ->
-                PrefixLoad.newBuilder().setPrefix(entry.getKey()).setLoad(entry.getValue()).build())
+        .map(entry ->
+            PrefixLoad.newBuilder().setPrefix(entry.getKey()).setLoad(entry.getValue()).build())
         .toList();
   }
 

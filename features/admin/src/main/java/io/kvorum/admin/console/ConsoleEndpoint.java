@@ -102,14 +102,13 @@ public final class ConsoleEndpoint implements StaticSite {
 
   private void loadIfIdle() {
     if (!pendingLoads.isEmpty() && isLoading.compareAndSet(false, true)) {
-      loadExecutor.execute(
-          () -> {
-            for (HttpExchange next; (next = pendingLoads.poll()) != null; ) {
-              load(next);
-            }
-            isLoading.set(false);
-            loadIfIdle();
-          });
+      loadExecutor.execute(() -> {
+        for (HttpExchange next; (next = pendingLoads.poll()) != null; ) {
+          load(next);
+        }
+        isLoading.set(false);
+        loadIfIdle();
+      });
     }
   }
 

@@ -51,9 +51,8 @@ final class ClockCheck {
     List<HealthReport> reports = byClock(cluster);
     return reports.stream()
         .filter(report -> report.getHealth().getMember().getId() == memberId)
-        .anyMatch(
-            own ->
-                reports.stream().filter(other -> agree(own, other)).count() <= reports.size() / 2);
+        .anyMatch(own ->
+            reports.stream().filter(other -> agree(own, other)).count() <= reports.size() / 2);
   }
 
   private static List<HealthReport> byClock(ClusterReport cluster) {

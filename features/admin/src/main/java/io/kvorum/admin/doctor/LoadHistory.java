@@ -86,9 +86,8 @@ final class LoadHistory {
   }
 
   private static void addIncrease(Map<Long, Long> sum, Map<Long, Long> then, Map<Long, Long> now) {
-    now.forEach(
-        (bound, count) ->
-            sum.merge(bound, Math.max(0, count - then.getOrDefault(bound, 0L)), Long::sum));
+    now.forEach((bound, count) ->
+        sum.merge(bound, Math.max(0, count - then.getOrDefault(bound, 0L)), Long::sum));
   }
 
   private static Optional<LoadSample.Latency> latency(NavigableMap<Long, Long> buckets) {

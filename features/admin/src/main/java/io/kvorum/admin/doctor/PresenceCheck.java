@@ -216,20 +216,17 @@ final class PresenceCheck {
   /// one.
   private Optional<String> findConflictWith(Member absent) {
     return cluster.reports().stream()
-        .flatMap(
-            report ->
-                report.getRejectionsList().stream()
-                    .filter(it -> it.getMemberId() == absent.getId())
-                    .map(it -> ClusterReport.name(report) + ": " + it.getReason()))
+        .flatMap(report ->
+            report.getRejectionsList().stream()
+                .filter(it -> it.getMemberId() == absent.getId())
+                .map(it -> ClusterReport.name(report) + ": " + it.getReason()))
         .findFirst();
   }
 
   private String describe(List<ServerStatus.Rejection> rejections) {
     return rejections.stream()
-        .map(
-            it ->
-                " It was rejected by %s: %s."
-                    .formatted(cluster.name(it.getMemberId()), it.getReason()))
+        .map(it ->
+            " It was rejected by %s: %s.".formatted(cluster.name(it.getMemberId()), it.getReason()))
         .collect(Collectors.joining());
   }
 

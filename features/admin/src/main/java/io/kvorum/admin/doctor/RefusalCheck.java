@@ -75,10 +75,8 @@ final class RefusalCheck {
         .filter(reason -> reason.label().equals(label))
         .findFirst()
         .map(RefusalCheck::explain)
-        .orElseGet(
-            () ->
-                new Explanation(
-                    INFO, "refused a client (" + label + ")", "See that member's log."));
+        .orElseGet(() ->
+            new Explanation(INFO, "refused a client (" + label + ")", "See that member's log."));
   }
 
   private static Explanation explain(Reason reason) {

@@ -35,10 +35,8 @@ final class SecurityChecks {
         .flatMap(report -> report.getCertificatesList().stream())
         .mapToLong(Certificates::getRemainingMillis)
         .min()
-        .ifPresent(
-            millis ->
-                findings.addOkIfEmpty(
-                    "The first certificate expires in " + duration(millis) + "."));
+        .ifPresent(millis ->
+            findings.addOkIfEmpty("The first certificate expires in " + duration(millis) + "."));
     return findings;
   }
 
@@ -142,11 +140,10 @@ final class SecurityChecks {
   /// Describes each matching listener as `n1 (http://0.0.0.0:2379)`.
   private static List<String> find(ClusterReport cluster, Predicate<Listener> condition) {
     return cluster.reports().stream()
-        .flatMap(
-            report ->
-                report.getListenersList().stream()
-                    .filter(condition)
-                    .map(listener -> name(report) + " (" + listener.getUrl() + ")"))
+        .flatMap(report ->
+            report.getListenersList().stream()
+                .filter(condition)
+                .map(listener -> name(report) + " (" + listener.getUrl() + ")"))
         .toList();
   }
 }

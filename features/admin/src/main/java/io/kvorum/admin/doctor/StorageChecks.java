@@ -135,18 +135,17 @@ final class StorageChecks {
   /// only if the store is also close to its quota.
   static Findings history(ClusterReport cluster, Optional<HistoryBreakdown.Source> source) {
     Findings findings = new Findings("history");
-    source.ifPresent(
-        main ->
-            findings.add(
-                isNearQuota(cluster) ? Severity.WARNING : Severity.INFO,
-                "The history takes %s. About %d%% of it comes from changes to %s%s."
-                    .formatted(
-                        size(cluster.max(report -> report.getHistory().getSizeBytes())),
-                        Math.round(100 * main.share()),
-                        main.prefix().toStringUtf8(),
-                        main.writer().isEmpty() ? "" : ", mostly by " + main.writer()),
-                "Find the client that writes there with `kvorum ctl top`, and slow it down. Free the"
-                    + " space with `kvorum ctl compaction 0s`."));
+    source.ifPresent(main ->
+        findings.add(
+            isNearQuota(cluster) ? Severity.WARNING : Severity.INFO,
+            "The history takes %s. About %d%% of it comes from changes to %s%s."
+                .formatted(
+                    size(cluster.max(report -> report.getHistory().getSizeBytes())),
+                    Math.round(100 * main.share()),
+                    main.prefix().toStringUtf8(),
+                    main.writer().isEmpty() ? "" : ", mostly by " + main.writer()),
+            "Find the client that writes there with `kvorum ctl top`, and slow it down. Free the"
+                + " space with `kvorum ctl compaction 0s`."));
     return findings;
   }
 
@@ -225,14 +224,13 @@ final class StorageChecks {
     Findings findings = new Findings("snapshot");
     cluster.reports().stream()
         .max(Comparator.comparingLong(StorageChecks::snapshotBytes))
-        .ifPresent(
-            largest ->
-                findings.addOkIfEmpty(
-                    "A joining member downloads a snapshot of about %s before compression, including %s for the undo window.%s"
-                        .formatted(
-                            size(snapshotBytes(largest)),
-                            size(sentUndoBytes(largest)),
-                            describeUnsentUndo(largest))));
+        .ifPresent(largest ->
+            findings.addOkIfEmpty(
+                "A joining member downloads a snapshot of about %s before compression, including %s for the undo window.%s"
+                    .formatted(
+                        size(snapshotBytes(largest)),
+                        size(sentUndoBytes(largest)),
+                        describeUnsentUndo(largest))));
     return findings;
   }
 
@@ -263,11 +261,10 @@ final class StorageChecks {
     long revision = cluster.max(report -> report.getHistory().getCompactRevision());
     // Each member's figure is a lower bound, because a restart resets it.
     long idleMillis =
-        cluster.max(
-            report ->
-                report.getHistory().getCompactRevision() == revision
-                    ? report.getHistory().getUncompactedMillis()
-                    : 0);
+        cluster.max(report ->
+            report.getHistory().getCompactRevision() == revision
+                ? report.getHistory().getUncompactedMillis()
+                : 0);
     List<String> manual =
         cluster.voters().reports().stream()
             .filter(report -> !report.getHistory().getAutoCompaction())

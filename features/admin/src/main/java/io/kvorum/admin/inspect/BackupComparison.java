@@ -103,17 +103,13 @@ final class BackupComparison {
     keys.addAll(current.keySet());
     return keys.stream()
         .filter(key -> page.contains(key) && selection.contains(key))
-        .map(
-            key ->
-                new Difference(
-                    key,
-                    Optional.ofNullable(saved.get(key)),
-                    Optional.ofNullable(current.get(key))))
-        .filter(
-            key ->
-                !key.saved()
-                    .map(StoredKeyValue::value)
-                    .equals(key.current().map(StoredKeyValue::value)))
+        .map(key ->
+            new Difference(
+                key, Optional.ofNullable(saved.get(key)), Optional.ofNullable(current.get(key))))
+        .filter(key ->
+            !key.saved()
+                .map(StoredKeyValue::value)
+                .equals(key.current().map(StoredKeyValue::value)))
         .filter(key -> !selection.onlyDeleted() || key.current().isEmpty())
         .toList();
   }

@@ -37,20 +37,17 @@ public final class HistoryBreakdown {
   ///   sampling
   public HistoryBreakdown(ReadTxn txn, ByteString prefix) {
     this.prefix = prefix;
-    txn.sampleHistory(
-        sample -> {
-          ByteString key = sample.key();
-          if (key.startsWith(prefix)) {
-            ByteString name =
-                key.substring(prefix.size(), Math.min(key.size(), prefix.size() + MAX_NAME_BYTES));
-            // A substring would keep the whole key in memory.
-            samples.add(
-                new HistorySample(
-                    ByteString.copyFrom(name.asReadOnlyByteBuffer()),
-                    sample.user(),
-                    sample.bytes()));
-          }
-        });
+    txn.sampleHistory(sample -> {
+      ByteString key = sample.key();
+      if (key.startsWith(prefix)) {
+        ByteString name =
+            key.substring(prefix.size(), Math.min(key.size(), prefix.size() + MAX_NAME_BYTES));
+        // A substring would keep the whole key in memory.
+        samples.add(
+            new HistorySample(
+                ByteString.copyFrom(name.asReadOnlyByteBuffer()), sample.user(), sample.bytes()));
+      }
+    });
   }
 
   /// The prefix or key that is mainly responsible for the size of the history.

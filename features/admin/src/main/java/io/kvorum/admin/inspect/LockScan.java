@@ -79,9 +79,8 @@ final class LockScan implements StoreScan<LocksResponse> {
               (lease, key) -> {
                 if (view.isReadable(key)) {
                   queueOf(key, lease.id())
-                      .ifPresent(
-                          queue ->
-                              update(queue, lock -> lock.setContenders(lock.getContenders() + 1)));
+                      .ifPresent(queue ->
+                          update(queue, lock -> lock.setContenders(lock.getContenders() + 1)));
                 }
                 return true;
               });

@@ -124,11 +124,10 @@ final class NetCreations {
   /// Turns a page of current children into the page at the earlier revision.
   void subtractFrom(ChildPage page) {
     KeyRange covered = page.covered();
-    byChild.forEach(
-        (child, keys) -> {
-          if (covered.contains(child)) {
-            page.add(child, new KeyUsage(-keys, 0));
-          }
-        });
+    byChild.forEach((child, keys) -> {
+      if (covered.contains(child)) {
+        page.add(child, new KeyUsage(-keys, 0));
+      }
+    });
   }
 }

@@ -235,16 +235,15 @@ final class RevisionResolver {
 
   private static RevisionInfo info(long revision, Optional<RevisionMetadata> origin) {
     RevisionInfo.Builder info = RevisionInfo.newBuilder().setRevision(revision);
-    origin.ifPresent(
-        metadata ->
-            info.setTimeMillis(metadata.timeMillis())
-                .setPrincipal(metadata.user())
-                .setCause(
-                    switch (metadata.cause()) {
-                      case REQUEST -> RevisionInfo.Cause.REQUEST;
-                      case INTERNAL -> RevisionInfo.Cause.INTERNAL;
-                      case LEASE_EXPIRY -> RevisionInfo.Cause.LEASE_EXPIRY;
-                    }));
+    origin.ifPresent(metadata ->
+        info.setTimeMillis(metadata.timeMillis())
+            .setPrincipal(metadata.user())
+            .setCause(
+                switch (metadata.cause()) {
+                  case REQUEST -> RevisionInfo.Cause.REQUEST;
+                  case INTERNAL -> RevisionInfo.Cause.INTERNAL;
+                  case LEASE_EXPIRY -> RevisionInfo.Cause.LEASE_EXPIRY;
+                }));
     return info.build();
   }
 

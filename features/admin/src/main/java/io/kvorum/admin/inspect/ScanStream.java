@@ -70,11 +70,10 @@ final class ScanStream<T extends MessageLite> implements ResponseSource {
         .thenCompose(
             granted -> ReadTask.submit(credentials, context.pools().bulkReads(), this::runStep))
         .thenComposeAsync(this::commit, loop)
-        .thenApply(
-            step -> {
-              step.response().ifPresent(piece::add);
-              return !step.isLast();
-            });
+        .thenApply(step -> {
+          step.response().ifPresent(piece::add);
+          return !step.isLast();
+        });
   }
 
   private StoreScan.Step<T> runStep() {
@@ -100,12 +99,11 @@ final class ScanStream<T extends MessageLite> implements ResponseSource {
       throw GrpcErrors.TOO_MANY_REQUESTS.asRuntimeException();
     }
     CompletableFuture<StoreScan.Step<T>> committed = new CompletableFuture<>();
-    credentials.run(
-        () ->
-            scan.commit(
-                step,
-                committed::complete,
-                failure -> committed.completeExceptionally(failure.asRuntimeException())));
+    credentials.run(() ->
+        scan.commit(
+            step,
+            committed::complete,
+            failure -> committed.completeExceptionally(failure.asRuntimeException())));
     return committed;
   }
 

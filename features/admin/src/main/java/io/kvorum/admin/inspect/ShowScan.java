@@ -38,11 +38,10 @@ final class ShowScan implements StoreScan<ShowResponse> {
         .versions()
         .chain(request.getKey())
         .at(revision)
-        .ifPresent(
-            version ->
-                response
-                    .setVersion(formatter.format(version.load()))
-                    .setModified(RevisionResolver.info(version)));
+        .ifPresent(version ->
+            response
+                .setVersion(formatter.format(version.load()))
+                .setModified(RevisionResolver.info(version)));
     return new Step<>(Optional.of(response.build()), true);
   }
 }

@@ -88,10 +88,9 @@ final class ValueFormatter {
     Optional<Value.Builder> object =
         KubernetesProtobuf.parse(stored)
             .map(parsed -> parsed.toValue(revealsSecrets, wantedBytes))
-            .or(
-                () ->
-                    KubernetesJson.parse(stored)
-                        .map(parsed -> parsed.toValue(revealsSecrets, wantedBytes)));
+            .or(() ->
+                KubernetesJson.parse(stored)
+                    .map(parsed -> parsed.toValue(revealsSecrets, wantedBytes)));
     if (object.isPresent()) {
       return object.get();
     }

@@ -43,10 +43,9 @@ class LoadSketchTest {
     random.doubles(MESSAGES).forEach(uniform -> add((int) Math.pow(keys, uniform)));
 
     Map<Integer, Long> estimates = estimates();
-    exact.forEach(
-        (key, count) ->
-            assertThat(estimates.getOrDefault(key, 0L))
-                .isBetween(count - MESSAGES / (CAPACITY + 1), count));
+    exact.forEach((key, count) ->
+        assertThat(estimates.getOrDefault(key, 0L))
+            .isBetween(count - MESSAGES / (CAPACITY + 1), count));
   }
 
   @Test

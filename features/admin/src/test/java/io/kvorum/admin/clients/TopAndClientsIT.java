@@ -92,10 +92,8 @@ class TopAndClientsIT {
       members.add(EmbeddedMember.in(directory, name));
     }
     members.stream()
-        .map(
-            member ->
-                CompletableFuture.supplyAsync(
-                    () -> start(member), Thread.ofPlatform().daemon()::start))
+        .map(member ->
+            CompletableFuture.supplyAsync(() -> start(member), Thread.ofPlatform().daemon()::start))
         .toList()
         .forEach(server -> servers.add(server.join()));
     operator = open(0, "operator");
@@ -144,33 +142,32 @@ class TopAndClientsIT {
   @Test
   void noisyClientOnTwoMembers_reconnectsOften_isRankedFirstWithItsPrefix() {
     eventually()
-        .untilAsserted(
-            () -> {
-              for (int i = 0; i < 6; i++) {
-                var kv = KVGrpc.newBlockingStub(connect(1 + i % 2, "noisy"));
-                for (int j = 0; j < 20; j++) {
-                  var _ = kv.put(put("/registry/pods/ns" + j + "/x", 100));
-                }
-                channels.getLast().shutdownNow();
-              }
+        .untilAsserted(() -> {
+          for (int i = 0; i < 6; i++) {
+            var kv = KVGrpc.newBlockingStub(connect(1 + i % 2, "noisy"));
+            for (int j = 0; j < 20; j++) {
+              var _ = kv.put(put("/registry/pods/ns" + j + "/x", 100));
+            }
+            channels.getLast().shutdownNow();
+          }
 
-              TopResponse top = admin.top(TopRequest.newBuilder().setLimit(1).build());
+          TopResponse top = admin.top(TopRequest.newBuilder().setLimit(1).build());
 
-              assertThat(top.getClientsList()).hasSize(1);
-              ClientLoad client = top.getClients(0);
-              assertThat(client.getUserAgent()).startsWith("noisy");
-              assertThat(client.getHost()).isEqualTo("127.0.0.1");
-              assertThat(client.getPrincipal()).isEqualTo("root");
-              assertThat(client.getLoad().getWrites()).isPositive();
-              assertThat(client.getLoad().getReceivedBytes())
-                  .isGreaterThan(100 * client.getLoad().getWrites());
-              assertThat(top.getPrefixesList())
-                  .extracting(PrefixLoad::getPrefix, PrefixLoad::getLoad)
-                  .containsExactly(tuple(copyFromUtf8("/registry/pods/"), client.getLoad()));
-              assertThat(top.getMembersList())
-                  .allMatch(member -> member.getLoad().getWrites() < client.getLoad().getWrites());
-              assertThat(top.getMembersList()).filteredOn(MemberLoad::getLeader).hasSize(1);
-            });
+          assertThat(top.getClientsList()).hasSize(1);
+          ClientLoad client = top.getClients(0);
+          assertThat(client.getUserAgent()).startsWith("noisy");
+          assertThat(client.getHost()).isEqualTo("127.0.0.1");
+          assertThat(client.getPrincipal()).isEqualTo("root");
+          assertThat(client.getLoad().getWrites()).isPositive();
+          assertThat(client.getLoad().getReceivedBytes())
+              .isGreaterThan(100 * client.getLoad().getWrites());
+          assertThat(top.getPrefixesList())
+              .extracting(PrefixLoad::getPrefix, PrefixLoad::getLoad)
+              .containsExactly(tuple(copyFromUtf8("/registry/pods/"), client.getLoad()));
+          assertThat(top.getMembersList())
+              .allMatch(member -> member.getLoad().getWrites() < client.getLoad().getWrites());
+          assertThat(top.getMembersList()).filteredOn(MemberLoad::getLeader).hasSize(1);
+        });
   }
 
   @Test
@@ -216,11 +213,10 @@ class TopAndClientsIT {
     var kv = KVGrpc.newBlockingStub(connect(1, "producer"));
 
     eventually()
-        .until(
-            () -> {
-              var _ = kv.put(put("queue/item", 500_000));
-              return connection("stalled").getWatches(0).getLagRevisions() >= 3;
-            });
+        .until(() -> {
+          var _ = kv.put(put("queue/item", 500_000));
+          return connection("stalled").getWatches(0).getLagRevisions() >= 3;
+        });
 
     assertThat(connection("stalled").getWatchesList())
         .extracting(WatchInfo::getKey, WatchInfo::getRangeEnd)
@@ -342,10 +338,9 @@ class TopAndClientsIT {
     } finally {
       servers.set(2, start(members.get(2)));
       eventually()
-          .until(
-              () ->
-                  admin.top(TopRequest.getDefaultInstance()).getMembersList().stream()
-                      .allMatch(MemberLoad::getReachable));
+          .until(() ->
+              admin.top(TopRequest.getDefaultInstance()).getMembersList().stream()
+                  .allMatch(MemberLoad::getReachable));
       asRoot.discardAll(TOKEN); // a restart invalidates simple tokens on that member
       asRoot.merge(authenticate("root"));
     }

@@ -165,11 +165,10 @@ class BrowserAccessIT {
       int openPort = open.endpoint().getPort();
 
       assertThat(List.of(preflight(openPort), put(openPort, "Host: any", "Origin: null")))
-          .allSatisfy(
-              response ->
-                  assertThat(response)
-                      .startsWith("HTTP/1.1 200")
-                      .contains("access-control-allow-origin: *"));
+          .allSatisfy(response ->
+              assertThat(response)
+                  .startsWith("HTTP/1.1 200")
+                  .contains("access-control-allow-origin: *"));
     }
   }
 

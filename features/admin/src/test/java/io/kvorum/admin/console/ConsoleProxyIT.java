@@ -175,12 +175,11 @@ class ConsoleProxyIT {
   @Test
   void wildcardAddress_started_isRejected() {
     try (RpcClient client = RpcClient.of("127.0.0.1:1")) {
-      assertThatThrownBy(
-              () ->
-                  ConsoleProxy.start(
-                      ListenUrl.parse("http://0.0.0.0:0"),
-                      new RpcTable(new AdminFeature().rpcs()),
-                      new ForwardingClient(client)))
+      assertThatThrownBy(() ->
+              ConsoleProxy.start(
+                  ListenUrl.parse("http://0.0.0.0:0"),
+                  new RpcTable(new AdminFeature().rpcs()),
+                  new ForwardingClient(client)))
           .hasMessageEndingWith("not a loopback address");
     }
   }
@@ -313,13 +312,12 @@ class ConsoleProxyIT {
 
     private void streamForever(ServerCallStreamObserver<SnapshotResponse> observer) {
       observer.setOnCancelHandler(() -> cancellation.complete(null));
-      observer.setOnReadyHandler(
-          () -> {
-            while (observer.isReady()) {
-              sentChunks.incrementAndGet();
-              observer.onNext(CHUNK);
-            }
-          });
+      observer.setOnReadyHandler(() -> {
+        while (observer.isReady()) {
+          sentChunks.incrementAndGet();
+          observer.onNext(CHUNK);
+        }
+      });
     }
   }
 }

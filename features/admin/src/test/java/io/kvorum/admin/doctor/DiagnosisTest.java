@@ -126,12 +126,11 @@ class DiagnosisTest {
     return new ClusterReport(
         "n1",
         members.entrySet().stream()
-            .map(
-                member ->
-                    new MemberResponse<>(
-                        member.getValue().build(),
-                        Optional.ofNullable(reports.get(member.getKey()))
-                            .map(HealthReport.Builder::build)))
+            .map(member ->
+                new MemberResponse<>(
+                    member.getValue().build(),
+                    Optional.ofNullable(reports.get(member.getKey()))
+                        .map(HealthReport.Builder::build)))
             .toList(),
         statuses,
         connected);

@@ -60,24 +60,20 @@ class DisconnectedMemberIT {
   }
 
   private void awaitDiagnosis(String state, String... reasons) {
-    eventually(
-        () -> {
-          DoctorResponse response =
-              AdminGrpc.newBlockingStub(members.getFirst().channel())
-                  .doctor(DoctorRequest.getDefaultInstance());
-          assertThat(response.getFindingsList())
-              .filteredOn(finding -> finding.getCheck().equals("members"))
-              .singleElement()
-              .satisfies(
-                  finding -> {
-                    assertThat(finding.getMessage())
-                        .startsWith("Member c is running")
-                        .contains(reasons);
-                    assertThat(finding.getRemedy()).startsWith("Do not remove");
-                  });
-          assertThat(response.getMembersList()).map(MemberHealth::getState).contains(state);
-          assertThat(response.toString()).doesNotContain("member remove", "directories away");
-        });
+    eventually(() -> {
+      DoctorResponse response =
+          AdminGrpc.newBlockingStub(members.getFirst().channel())
+              .doctor(DoctorRequest.getDefaultInstance());
+      assertThat(response.getFindingsList())
+          .filteredOn(finding -> finding.getCheck().equals("members"))
+          .singleElement()
+          .satisfies(finding -> {
+            assertThat(finding.getMessage()).startsWith("Member c is running").contains(reasons);
+            assertThat(finding.getRemedy()).startsWith("Do not remove");
+          });
+      assertThat(response.getMembersList()).map(MemberHealth::getState).contains(state);
+      assertThat(response.toString()).doesNotContain("member remove", "directories away");
+    });
   }
 
   private static void start(List<RunningMember> members) throws Exception {

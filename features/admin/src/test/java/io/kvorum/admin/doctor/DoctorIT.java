@@ -215,16 +215,15 @@ class DoctorIT {
     assertThat(response.getMembersList())
         .filteredOn(member -> member.getMember().getId() == response.getHeader().getMemberId())
         .singleElement()
-        .satisfies(
-            member -> {
-              assertThat(member.getMember().getName()).isEqualTo("n1");
-              assertThat(member.getClientUrls(0)).endsWith(":" + first.clientPort());
-              assertThat(member.getRequests()).isEqualTo(1);
-              assertThat(member.getRequestMicros()).isPositive();
-              assertThat(member.getUptimeMillis()).isPositive();
-              assertThat(member.getSizeBytes()).isGreaterThan(1);
-              assertThat(member.getQuotaBytes()).isEqualTo(2L << 30);
-            });
+        .satisfies(member -> {
+          assertThat(member.getMember().getName()).isEqualTo("n1");
+          assertThat(member.getClientUrls(0)).endsWith(":" + first.clientPort());
+          assertThat(member.getRequests()).isEqualTo(1);
+          assertThat(member.getRequestMicros()).isPositive();
+          assertThat(member.getUptimeMillis()).isPositive();
+          assertThat(member.getSizeBytes()).isGreaterThan(1);
+          assertThat(member.getQuotaBytes()).isEqualTo(2L << 30);
+        });
   }
 
   private static void assertCredentialsAreCheckedLocally(Channel channel, String token) {

@@ -67,15 +67,14 @@ class HeldSnapshotIT {
       leader.put("k" + i, new BigInteger(160_000, random).toString(32));
     }
     truncateLog();
-    follower.launch(
-        builder ->
-            builder.hooks(
-                new ServerHooks() {
-                  @Override
-                  public void onPeerChannel(Channel channel) {
-                    channel.pipeline().addFirst(new Holder());
-                  }
-                }));
+    follower.launch(builder ->
+        builder.hooks(
+            new ServerHooks() {
+              @Override
+              public void onPeerChannel(Channel channel) {
+                channel.pipeline().addFirst(new Holder());
+              }
+            }));
     eventually(() -> assertThat(snapshots("send_inflights_total")).isOne());
   }
 
@@ -86,19 +85,17 @@ class HeldSnapshotIT {
 
   @Test
   void transferIsHeld_diagnosed_showsItsProgressAndNoTolerance() throws Exception {
-    eventually(
-        () -> {
-          DoctorResponse report =
-              AdminGrpc.newBlockingStub(leader.channel())
-                  .doctor(DoctorRequest.getDefaultInstance());
-          assertThat(report.getFailureTolerance()).isZero();
-          assertThat(report.toString())
-              .contains("c has yet to catch up")
-              .containsPattern("receiving a snapshot, and has 2[0-9.]+ KiB of [0-9.]+ [KM]iB");
-          assertThat(leader.metric("kvorum_cluster_failure_tolerance")).isZero();
-          // Until then, no peer has been connected for long enough to allow a removal.
-          assertThat(report.getMembersList()).allMatch(it -> it.getUptimeMillis() > 6_000);
-        });
+    eventually(() -> {
+      DoctorResponse report =
+          AdminGrpc.newBlockingStub(leader.channel()).doctor(DoctorRequest.getDefaultInstance());
+      assertThat(report.getFailureTolerance()).isZero();
+      assertThat(report.toString())
+          .contains("c has yet to catch up")
+          .containsPattern("receiving a snapshot, and has 2[0-9.]+ KiB of [0-9.]+ [KM]iB");
+      assertThat(leader.metric("kvorum_cluster_failure_tolerance")).isZero();
+      // Until then, no peer has been connected for long enough to allow a removal.
+      assertThat(report.getMembersList()).allMatch(it -> it.getUptimeMillis() > 6_000);
+    });
 
     MemberRemoveRequest removal =
         MemberRemoveRequest.newBuilder().setID(members.get(1).id()).build();

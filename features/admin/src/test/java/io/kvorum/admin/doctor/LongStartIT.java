@@ -41,29 +41,27 @@ class LongStartIT {
     RunningMember member = members.getLast();
     member.stop();
 
-    member.launch(
-        builder ->
-            builder.hooks(
-                new ServerHooks() {
-                  @Override
-                  public ApplyLimits tune(ApplyLimits limits) {
-                    released.join();
-                    return limits;
-                  }
-                }));
+    member.launch(builder ->
+        builder.hooks(
+            new ServerHooks() {
+              @Override
+              public ApplyLimits tune(ApplyLimits limits) {
+                released.join();
+                return limits;
+              }
+            }));
 
-    eventually(
-        () -> {
-          DoctorResponse report = doctor();
-          assertThat(report.getFindingsList())
-              .filteredOn(it -> it.getMessage().startsWith("Member c"))
-              .singleElement()
-              .asString()
-              .contains("is starting", "reading its log", "connects by itself");
-          assertThat(report.getMembersList())
-              .anyMatch(it -> it.getStateDescription().contains("reading its log"));
-          assertThat(report.getFailureTolerance()).isZero();
-        });
+    eventually(() -> {
+      DoctorResponse report = doctor();
+      assertThat(report.getFindingsList())
+          .filteredOn(it -> it.getMessage().startsWith("Member c"))
+          .singleElement()
+          .asString()
+          .contains("is starting", "reading its log", "connects by itself");
+      assertThat(report.getMembersList())
+          .anyMatch(it -> it.getStateDescription().contains("reading its log"));
+      assertThat(report.getFailureTolerance()).isZero();
+    });
     released.complete(null);
     eventually(() -> assertThat(doctor().getFailureTolerance()).isOne());
   }

@@ -64,11 +64,10 @@ class PeerProtocolIT {
     awaitMismatch(OLDER);
 
     stopOtherBuilds();
-    eventually(
-        () -> {
-          assertThat(membersFindings()).hasSize(3).noneMatch(it -> it.contains("protocol"));
-          assertThat(observer.get("/readyz")).contains("waiting for").doesNotContain("protocol");
-        });
+    eventually(() -> {
+      assertThat(membersFindings()).hasSize(3).noneMatch(it -> it.contains("protocol"));
+      assertThat(observer.get("/readyz")).contains("waiting for").doesNotContain("protocol");
+    });
   }
 
   @Test
@@ -98,28 +97,26 @@ class PeerProtocolIT {
           .isEqualTo(Result.UNSUPPORTED_VERSION);
     }
 
-    eventually(
-        () -> {
-          assertThat(observer.get("/readyz")).isEqualTo("ok\n");
-          assertThat(membersFindings()).singleElement().asString().contains("c does not respond");
-        });
+    eventually(() -> {
+      assertThat(observer.get("/readyz")).isEqualTo("ok\n");
+      assertThat(membersFindings()).singleElement().asString().contains("c does not respond");
+    });
     assertThat(problems()).doesNotContainIgnoringCase("stop all members");
   }
 
   private void awaitMismatch(int version) {
     String theirs = "speaks version " + version + " of the peer protocol";
-    eventually(
-        () -> {
-          assertThat(observer.getWithStatus("/readyz"))
-              .contains("503", theirs, "this member speaks version 5", "stop all members once");
-          assertThat(membersFindings())
-              .contains(
-                  "Member b " + theirs + ", but a speaks version 5.",
-                  "Member c " + theirs + ", but a speaks version 5.");
-          assertThat(problems())
-              .contains("Stop all members once")
-              .doesNotContain("network", "cut off", "force-new-cluster", "member remove");
-        });
+    eventually(() -> {
+      assertThat(observer.getWithStatus("/readyz"))
+          .contains("503", theirs, "this member speaks version 5", "stop all members once");
+      assertThat(membersFindings())
+          .contains(
+              "Member b " + theirs + ", but a speaks version 5.",
+              "Member c " + theirs + ", but a speaks version 5.");
+      assertThat(problems())
+          .contains("Stop all members once")
+          .doesNotContain("network", "cut off", "force-new-cluster", "member remove");
+    });
   }
 
   private DoctorResponse doctor() {

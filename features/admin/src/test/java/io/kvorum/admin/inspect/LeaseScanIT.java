@@ -67,14 +67,13 @@ class LeaseScanIT {
   /// Describes each lease as `id: count [keys]`, with a plus sign if it has other keys.
   private List<String> describe(LeasesRequest.Builder request) {
     return leases(request).stream()
-        .map(
-            lease ->
-                "%d: %d%s %s"
-                    .formatted(
-                        lease.getId(),
-                        lease.getKeyCount(),
-                        lease.getHasOtherKeys() ? "+" : "",
-                        lease.getKeysList().stream().map(ByteString::toStringUtf8).toList()))
+        .map(lease ->
+            "%d: %d%s %s"
+                .formatted(
+                    lease.getId(),
+                    lease.getKeyCount(),
+                    lease.getHasOtherKeys() ? "+" : "",
+                    lease.getKeysList().stream().map(ByteString::toStringUtf8).toList()))
         .toList();
   }
 

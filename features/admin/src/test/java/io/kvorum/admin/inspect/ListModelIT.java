@@ -94,20 +94,18 @@ class ListModelIT {
   }
 
   private void putAll(String format, int from, int to) {
-    write(
-        txn -> {
-          for (int i = from; i < to; i++) {
-            put(txn, format.formatted(i));
-          }
-        });
+    write(txn -> {
+      for (int i = from; i < to; i++) {
+        put(txn, format.formatted(i));
+      }
+    });
   }
 
   private void deletePrefix(String prefix) {
-    write(
-        txn -> {
-          var _ = txn.deleteRange(KeyRange.prefix(copyFromUtf8(prefix)));
-          valueSizes.keySet().removeIf(key -> key.startsWith(prefix));
-        });
+    write(txn -> {
+      var _ = txn.deleteRange(KeyRange.prefix(copyFromUtf8(prefix)));
+      valueSizes.keySet().removeIf(key -> key.startsWith(prefix));
+    });
   }
 
   private <T> T any(List<T> choices) {

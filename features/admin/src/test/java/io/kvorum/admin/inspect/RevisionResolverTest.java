@@ -49,14 +49,13 @@ class RevisionResolverTest {
 
   private void writeAt(long... times) {
     for (long timeMillis : times) {
-      apply(
-          batch -> {
-            WriteTxn txn =
-                batch.beginWrite(
-                    new RevisionMetadata(timeMillis, "alice", RevisionMetadata.Cause.REQUEST));
-            txn.put(KEY, KEY, 0);
-            txn.end();
-          });
+      apply(batch -> {
+        WriteTxn txn =
+            batch.beginWrite(
+                new RevisionMetadata(timeMillis, "alice", RevisionMetadata.Cause.REQUEST));
+        txn.put(KEY, KEY, 0);
+        txn.end();
+      });
     }
   }
 

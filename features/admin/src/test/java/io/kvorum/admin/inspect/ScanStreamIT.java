@@ -107,24 +107,22 @@ class ScanStreamIT {
   }
 
   private Iterator<ListResponse> startScan() throws Exception {
-    return client.call(
-        () ->
-            fixture
-                .as("alice", AdminGrpc.newBlockingStub(fixture.channel()))
-                .list(ListRequest.getDefaultInstance()));
+    return client.call(() ->
+        fixture
+            .as("alice", AdminGrpc.newBlockingStub(fixture.channel()))
+            .list(ListRequest.getDefaultInstance()));
   }
 
   /// Waits until no step has run while the pool and the event loop each took many turns.
   private void awaitNoSteps() {
-    Calls.await(
-        () -> {
-          int before = steps.get();
-          for (int i = 0; i < 20; i++) {
-            fixture.awaitRangeThreads();
-            fixture.awaitEventLoop();
-          }
-          return steps.get() == before;
-        });
+    Calls.await(() -> {
+      int before = steps.get();
+      for (int i = 0; i < 20; i++) {
+        fixture.awaitRangeThreads();
+        fixture.awaitEventLoop();
+      }
+      return steps.get() == before;
+    });
   }
 
   @Test

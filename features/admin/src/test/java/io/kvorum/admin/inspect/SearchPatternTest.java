@@ -86,33 +86,32 @@ class SearchPatternTest {
   @Test
   void deepestPatterns_onTheStackOfAMember_doNotOverflowIt() throws Exception {
     FutureTask<?> task =
-        new FutureTask<>(
-            () -> {
-              for (String pattern :
-                  List.of(
-                      "(".repeat(199) + "a" + ")".repeat(199),
-                      "(){190}a",
-                      "\\b{200}^{190}a",
-                      "a{0,398}",
-                      ".".repeat(390) + "b|" + ".".repeat(390) + "c|a")) {
-                assertThat(find(regex(pattern), "a")).as(pattern).isEqualTo("[a]");
-              }
-              for (String pattern :
-                  List.of(
-                      "(a{0,1000}){0,90}",
-                      ".{0,850}",
-                      "(".repeat(511) + "a" + ")".repeat(511),
-                      "(){660}a",
-                      "\\b{1000}^{990}a",
-                      "(a?){600}",
-                      "[+-[:alpha:].{0,850}]",
-                      ".".repeat(510) + "b|" + ".".repeat(510) + "c",
-                      "(".repeat(200) + "a{0,1000}" + ")*".repeat(200) + "(?i){0,60}")) {
-                assertThatThrownBy(() -> find(regex(pattern), "a"), pattern)
-                    .hasMessageContaining("too complex");
-              }
-              return true;
-            });
+        new FutureTask<>(() -> {
+          for (String pattern :
+              List.of(
+                  "(".repeat(199) + "a" + ")".repeat(199),
+                  "(){190}a",
+                  "\\b{200}^{190}a",
+                  "a{0,398}",
+                  ".".repeat(390) + "b|" + ".".repeat(390) + "c|a")) {
+            assertThat(find(regex(pattern), "a")).as(pattern).isEqualTo("[a]");
+          }
+          for (String pattern :
+              List.of(
+                  "(a{0,1000}){0,90}",
+                  ".{0,850}",
+                  "(".repeat(511) + "a" + ")".repeat(511),
+                  "(){660}a",
+                  "\\b{1000}^{990}a",
+                  "(a?){600}",
+                  "[+-[:alpha:].{0,850}]",
+                  ".".repeat(510) + "b|" + ".".repeat(510) + "c",
+                  "(".repeat(200) + "a{0,1000}" + ")*".repeat(200) + "(?i){0,60}")) {
+            assertThatThrownBy(() -> find(regex(pattern), "a"), pattern)
+                .hasMessageContaining("too complex");
+          }
+          return true;
+        });
 
     Thread.ofPlatform().stackSize(512 << 10).start(task);
 

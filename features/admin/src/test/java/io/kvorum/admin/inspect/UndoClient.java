@@ -94,9 +94,8 @@ record UndoClient(Channel channel) {
   static List<String> actions(List<RollbackResponse> responses) {
     return responses.stream()
         .flatMap(response -> response.getActionsList().stream())
-        .map(
-            action ->
-                action.getKey().toStringUtf8() + " " + action.getKind() + " " + action.getResult())
+        .map(action ->
+            action.getKey().toStringUtf8() + " " + action.getKind() + " " + action.getResult())
         .toList();
   }
 

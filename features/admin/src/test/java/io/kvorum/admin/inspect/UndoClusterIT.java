@@ -60,14 +60,13 @@ class UndoClusterIT {
         List.of(EmbeddedMember.in(directory, "a"), EmbeddedMember.in(directory, "b"));
     List<Callable<KvorumServer>> starts = new ArrayList<>();
     for (EmbeddedMember member : members) {
-      starts.add(
-          () ->
-              member
-                  .builder(members)
-                  .features(List.of(new AdminFeature()))
-                  .set("election-timeout", "1000")
-                  .set("max-request-bytes", String.valueOf(MAX_REQUEST_BYTES))
-                  .start());
+      starts.add(() ->
+          member
+              .builder(members)
+              .features(List.of(new AdminFeature()))
+              .set("election-timeout", "1000")
+              .set("max-request-bytes", String.valueOf(MAX_REQUEST_BYTES))
+              .start());
       channels.add(
           Grpc.newChannelBuilderForAddress(
                   "127.0.0.1", member.clientPort(), InsecureChannelCredentials.create())
@@ -119,13 +118,12 @@ class UndoClusterIT {
 
     assertThat(Objects.requireNonNull(watch.read()).getEventsList())
         .allMatch(event -> event.getKv().getModRevision() == revision)
-        .map(
-            event ->
-                event.getType()
-                    + " "
-                    + event.getKv().getKey().toStringUtf8()
-                    + "="
-                    + event.getKv().getValue().toStringUtf8())
+        .map(event ->
+            event.getType()
+                + " "
+                + event.getKv().getKey().toStringUtf8()
+                + "="
+                + event.getKv().getValue().toStringUtf8())
         .containsExactly("DELETE w/added=", "PUT w/changed=old", "PUT w/deleted=old");
     watch.cancel("done", null);
   }

@@ -176,12 +176,11 @@ class UndoFailureIT {
             callback.onFailed(new ProposalFailure.TimedOut(ProposalFailure.TimeoutCause.UNKNOWN)));
     List<RollbackResponse> responses = new ArrayList<>();
 
-    assertThatThrownBy(
-            () ->
-                client
-                    .admin()
-                    .rollback(rollbackOf("p/", target).build())
-                    .forEachRemaining(responses::add))
+    assertThatThrownBy(() ->
+            client
+                .admin()
+                .rollback(rollbackOf("p/", target).build())
+                .forEachRemaining(responses::add))
         .hasMessageStartingWith(
             "UNAVAILABLE: kvorum: it is unknown whether 44 more keys were rolled back");
 
@@ -336,10 +335,9 @@ class UndoFailureIT {
   /// Puts keys, deletes them in the next revision, and returns the revision of the puts.
   private long putAndDelete(int count) {
     long revision =
-        write(
-            txn ->
-                IntStream.range(0, count)
-                    .forEach(i -> txn.put(bytes("p/%03d".formatted(i)), bytes("old"), 0)));
+        write(txn ->
+            IntStream.range(0, count)
+                .forEach(i -> txn.put(bytes("p/%03d".formatted(i)), bytes("old"), 0)));
     write(txn -> txn.deleteRange(KeyRange.all()));
     return revision;
   }
@@ -377,14 +375,13 @@ class UndoFailureIT {
 
   private void onWrite(int n, Consumer<ProposalTracker.Callback> outcome) {
     AtomicInteger count = new AtomicInteger();
-    server.commands.delegateTo(
-        callback -> {
-          if (count.incrementAndGet() == n) {
-            outcome.accept(callback);
-          } else {
-            apply(callback);
-          }
-        });
+    server.commands.delegateTo(callback -> {
+      if (count.incrementAndGet() == n) {
+        outcome.accept(callback);
+      } else {
+        apply(callback);
+      }
+    });
   }
 
   /// Applies the latest proposal, which must be a transaction of guarded puts.

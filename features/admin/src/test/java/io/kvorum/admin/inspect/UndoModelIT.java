@@ -212,10 +212,9 @@ class UndoModelIT {
               .findFirst()
               .map(newest -> new Interval(run.getLast().revision() - 1, newest.revision()));
     }
-    return interval.filter(
-        it ->
-            selector.matches().test(key)
-                && !(selector.message().getOnlyDeleted() && entryAt(key, it.last()).isPresent()));
+    return interval.filter(it ->
+        selector.matches().test(key)
+            && !(selector.message().getOnlyDeleted() && entryAt(key, it.last()).isPresent()));
   }
 
   /// Returns a key's changes, newest first.
@@ -308,20 +307,18 @@ class UndoModelIT {
             .filter(change -> !selector.message().getOnlyDeleted() || change.entry().isEmpty())
             .filter(change -> change.revision() > since && change.revision() <= until)
             .filter(change -> change.revision() >= oldestRevision(user))
-            .map(
-                change ->
-                    line(change.key(), change.revision(), change.user(), describe(change.entry())))
+            .map(change ->
+                line(change.key(), change.revision(), change.user(), describe(change.entry())))
             .toList();
     assertThat(
             responses.stream()
                 .flatMap(response -> response.getChangesList().stream())
-                .map(
-                    change ->
-                        line(
-                            change.getKey().toStringUtf8(),
-                            change.getRevision().getRevision(),
-                            change.getRevision().getPrincipal(),
-                            describe(change.getVersion()))))
+                .map(change ->
+                    line(
+                        change.getKey().toStringUtf8(),
+                        change.getRevision().getRevision(),
+                        change.getRevision().getPrincipal(),
+                        describe(change.getVersion()))))
         .as("%s", request)
         .isEqualTo(limited(expected, limit));
     assertThat(responses.getLast().getMore()).isEqualTo(limit > 0 && expected.size() > limit);
@@ -345,21 +342,19 @@ class UndoModelIT {
 
     List<String> expected =
         KEYS.stream()
-            .filter(
-                key ->
-                    selected(selector, key, Math.min(from, to), Math.max(from, to)).isPresent()
-                        && differs(key, from, to))
+            .filter(key ->
+                selected(selector, key, Math.min(from, to), Math.max(from, to)).isPresent()
+                    && differs(key, from, to))
             .map(key -> line(key, describe(entryAt(key, from)), describe(entryAt(key, to))))
             .toList();
     assertThat(
             responses.stream()
                 .flatMap(response -> response.getDifferencesList().stream())
-                .map(
-                    item ->
-                        line(
-                            item.getKey().toStringUtf8(),
-                            describe(item.getFrom()),
-                            describe(item.getTo()))))
+                .map(item ->
+                    line(
+                        item.getKey().toStringUtf8(),
+                        describe(item.getFrom()),
+                        describe(item.getTo()))))
         .as("%s", request)
         .isEqualTo(limited(expected, limit));
     assertThat(responses.getLast().getMore()).isEqualTo(limit > 0 && expected.size() > limit);
@@ -397,10 +392,9 @@ class UndoModelIT {
     boolean isAborted = isAtomic && results.containsValue("CONFLICT");
     results.values().removeIf(result -> isAborted && result.equals("APPLIED"));
     List<String> expected = new ArrayList<>();
-    results.forEach(
-        (key, result) ->
-            expected.add(
-                line(key, expectedKind(key, Objects.requireNonNull(intervals.get(key))), result)));
+    results.forEach((key, result) ->
+        expected.add(
+            line(key, expectedKind(key, Objects.requireNonNull(intervals.get(key))), result)));
     RollbackSummary summary = responses.getLast().getSummary();
     assertThat(actions(responses)).as("%s", request).containsExactlyInAnyOrderElementsOf(expected);
     assertThat(summary)
@@ -456,9 +450,8 @@ class UndoModelIT {
     boolean mayAttach =
         lease == 0
             || stateAt(revision).entrySet().stream()
-                .allMatch(
-                    other ->
-                        other.getValue().lease() != lease || user.writes().test(other.getKey()));
+                .allMatch(other ->
+                    other.getValue().lease() != lease || user.writes().test(other.getKey()));
     if (!user.writes().test(key) || !mayAttach) {
       return "SKIPPED_DENIED";
     }
@@ -477,10 +470,8 @@ class UndoModelIT {
     for (String key : keys) {
       Optional<Entry> entry =
           entryAt(key, Objects.requireNonNull(intervals.get(key)).after())
-              .map(
-                  old ->
-                      new Entry(
-                          old.value(), leases.contains(old.lease()) ? old.lease() : 0, revision));
+              .map(old ->
+                  new Entry(old.value(), leases.contains(old.lease()) ? old.lease() : 0, revision));
       changes.add(new Change(key, revision, user.name(), entry));
     }
   }
@@ -590,20 +581,19 @@ class UndoModelIT {
             Permission.Type.READ,
             "d/",
             Permission.Type.READWRITE)
-        .forEach(
-            (prefix, type) -> {
-              Permission.Builder permission =
-                  Permission.newBuilder()
-                      .setPermType(type)
-                      .setKey(bytes(prefix))
-                      .setRangeEnd(end(prefix));
-              var _ =
-                  auth.roleGrantPermission(
-                      AuthRoleGrantPermissionRequest.newBuilder()
-                          .setName("alice")
-                          .setPerm(permission)
-                          .build());
-            });
+        .forEach((prefix, type) -> {
+          Permission.Builder permission =
+              Permission.newBuilder()
+                  .setPermType(type)
+                  .setKey(bytes(prefix))
+                  .setRangeEnd(end(prefix));
+          var _ =
+              auth.roleGrantPermission(
+                  AuthRoleGrantPermissionRequest.newBuilder()
+                      .setName("alice")
+                      .setPerm(permission)
+                      .build());
+        });
     var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
   }
 

@@ -111,15 +111,12 @@ final class S3Store implements ObjectStore {
     if (startAfter.length() > directory.length()) {
       request.startAfter(prefix + startAfter);
     }
-    return call(
-        () ->
-            listPages(request).contents().stream()
-                .limit(limit)
-                .map(
-                    object ->
-                        new Item(
-                            nameOf(object.key()), object.size(), isCold(object.storageClass())))
-                .toList());
+    return call(() ->
+        listPages(request).contents().stream()
+            .limit(limit)
+            .map(object ->
+                new Item(nameOf(object.key()), object.size(), isCold(object.storageClass())))
+            .toList());
   }
 
   /// Returns a listed key without the archive's prefix. It rejects a key that is longer than S3
@@ -143,14 +140,13 @@ final class S3Store implements ObjectStore {
     while (true) {
       List<String> page = new ArrayList<>();
       boolean hasMore =
-          call(
-              () -> {
-                while (page.size() < PAGE_SIZE && directories.hasNext()) {
-                  String directory = nameOf(directories.next().prefix());
-                  page.add(directory.substring(0, directory.length() - 1));
-                }
-                return directories.hasNext();
-              });
+          call(() -> {
+            while (page.size() < PAGE_SIZE && directories.hasNext()) {
+              String directory = nameOf(directories.next().prefix());
+              page.add(directory.substring(0, directory.length() - 1));
+            }
+            return directories.hasNext();
+          });
       for (String name : page) {
         if (!visitor.visit(name)) {
           return false;
@@ -179,11 +175,9 @@ final class S3Store implements ObjectStore {
     Part all = new Part(file, 0, bytes);
     String md5 = all.md5();
     var unused =
-        call(
-            () ->
-                client()
-                    .putObject(
-                        it -> it.bucket(bucket).key(prefix + name).contentMD5(md5), all.body()));
+        call(() ->
+            client()
+                .putObject(it -> it.bucket(bucket).key(prefix + name).contentMD5(md5), all.body()));
   }
 
   private void putInParts(String key, Path file, long bytes) throws IOException {
@@ -210,15 +204,13 @@ final class S3Store implements ObjectStore {
         parts.add(CompletedPart.builder().partNumber(number).eTag(tag).build());
       }
       var unused =
-          call(
-              () ->
-                  client()
-                      .completeMultipartUpload(
-                          it ->
-                              it.bucket(bucket)
-                                  .key(key)
-                                  .uploadId(id)
-                                  .multipartUpload(upload -> upload.parts(parts))));
+          call(() ->
+              client()
+                  .completeMultipartUpload(it ->
+                      it.bucket(bucket)
+                          .key(key)
+                          .uploadId(id)
+                          .multipartUpload(upload -> upload.parts(parts))));
     } catch (IOException failure) {
       try {
         var unused =

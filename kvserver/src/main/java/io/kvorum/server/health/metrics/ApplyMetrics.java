@@ -47,12 +47,11 @@ final class ApplyMetrics implements ApplyRecorder {
     for (CommandCase command : CommandCase.values()) {
       CommandTraits.of(command)
           .etcdName()
-          .ifPresent(
-              name ->
-                  timersByCommand.put(
-                      command,
-                      new ApplyTimers(
-                          applyTimer(meters, name, "true"), applyTimer(meters, name, "false"))));
+          .ifPresent(name ->
+              timersByCommand.put(
+                  command,
+                  new ApplyTimers(
+                      applyTimer(meters, name, "true"), applyTimer(meters, name, "false"))));
     }
     storeCommit =
         meters.histogram(

@@ -30,14 +30,13 @@ record CallHeaders(Metadata metadata, Optional<Duration> timeout) {
     Metadata metadata = new Metadata();
     request
         .headers()
-        .forEach(
-            (name, value) -> {
-              if (name.equals(AUTHORIZATION)) {
-                put(AUTHORIZATION, value, metadata);
-              } else if (name.startsWith(PREFIX)) {
-                put(name.substring(PREFIX.length()), value, metadata);
-              }
-            });
+        .forEach((name, value) -> {
+          if (name.equals(AUTHORIZATION)) {
+            put(AUTHORIZATION, value, metadata);
+          } else if (name.startsWith(PREFIX)) {
+            put(name.substring(PREFIX.length()), value, metadata);
+          }
+        });
     request
         .header("sec-websocket-protocol")
         .filter(protocols -> protocols.startsWith(SUBPROTOCOL + ","))

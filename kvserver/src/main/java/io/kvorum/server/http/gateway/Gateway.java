@@ -105,10 +105,8 @@ public final class Gateway implements HttpExchange.Handler {
     MethodDescriptor<ReqT, RespT> descriptor = method.getMethodDescriptor();
     List<ServerStreamTracer> callTracers =
         tracers.stream()
-            .map(
-                tracer ->
-                    tracer.newServerStreamTracer(
-                        descriptor.getFullMethodName(), headers.metadata()))
+            .map(tracer ->
+                tracer.newServerStreamTracer(descriptor.getFullMethodName(), headers.metadata()))
             .toList();
     new GatewayCall<>(method, protoDescriptor(descriptor), exchange, callTracers, headers.timeout())
         .start(headers.metadata());

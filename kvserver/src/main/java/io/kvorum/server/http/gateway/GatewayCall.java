@@ -80,11 +80,10 @@ final class GatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
     dispatch(ignored -> handler = method.getServerCallHandler().startCall(this, headers));
     dispatch(Listener::onReady);
     context.addListener(this::onContextCancelled, exchange.loop());
-    exchange.onCancel(
-        () -> {
-          responseWriter.discard();
-          terminate(Status.CANCELLED, Listener::onCancel);
-        });
+    exchange.onCancel(() -> {
+      responseWriter.discard();
+      terminate(Status.CANCELLED, Listener::onCancel);
+    });
   }
 
   /// Fails the call if its deadline has expired.
@@ -103,26 +102,24 @@ final class GatewayCall<ReqT, RespT> extends ServerCall<ReqT, RespT> {
 
   /// Runs a task in the call's context. An unexpected exception fails the call.
   private void runInContext(Runnable task) {
-    context.run(
-        () -> {
-          try {
-            task.run();
-          } catch (RuntimeException | Error e) {
-            log.atError().setCause(e).log("gateway call failed");
-            fail(UnexpectedFailures.STATUS);
-          }
-        });
+    context.run(() -> {
+      try {
+        task.run();
+      } catch (RuntimeException | Error e) {
+        log.atError().setCause(e).log("gateway call failed");
+        fail(UnexpectedFailures.STATUS);
+      }
+    });
   }
 
   @Override
   public void request(int messages) {
     exchange
         .loop()
-        .execute(
-            () -> {
-              demand += messages;
-              readMore();
-            });
+        .execute(() -> {
+          demand += messages;
+          readMore();
+        });
   }
 
   private void readMore() {

@@ -154,26 +154,24 @@ final class GatewayResponseWriter extends CallStream {
     queuedBytes.addAndGet(segment.size());
     exchange
         .loop()
-        .execute(
-            () -> {
-              segments.add(segment);
-              if (isClosed) {
-                discard();
-              } else {
-                send();
-              }
-            });
+        .execute(() -> {
+          segments.add(segment);
+          if (isClosed) {
+            discard();
+          } else {
+            send();
+          }
+        });
   }
 
   /// Closes the call after the queued messages have been written, then runs `onSent`. Thread-safe.
   void complete(Status status, Runnable onSent) {
     exchange
         .loop()
-        .execute(
-            () -> {
-              completion = completion.or(() -> Optional.of(new Completion(status, onSent)));
-              send();
-            });
+        .execute(() -> {
+          completion = completion.or(() -> Optional.of(new Completion(status, onSent)));
+          send();
+        });
   }
 
   /// Fails the call immediately.

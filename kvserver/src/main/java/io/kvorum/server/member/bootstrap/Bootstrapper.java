@@ -252,11 +252,10 @@ public final class Bootstrapper {
     RemoteClusterClient.ClusterInfo info =
         remote
             .fetchClusterInfo()
-            .orElseThrow(
-                () ->
-                    new DataDirectoryException(
-                        "cannot fetch cluster info from peer urls: could not retrieve cluster"
-                            + " information from the given URLs"));
+            .orElseThrow(() ->
+                new DataDirectoryException(
+                    "cannot fetch cluster info from peer urls: could not retrieve cluster"
+                        + " information from the given URLs"));
     Map<String, List<ListenUrl>> members = identity.cluster().spelledAs(info.members());
     Optional<String> mismatch = describeMismatch(members, info.members());
     if (mismatch.isPresent()) {
@@ -305,13 +304,12 @@ public final class Bootstrapper {
     return runningMembers.stream()
         .filter(member -> !configured.contains(member.getPeerUrlsList().stream().sorted().toList()))
         .findFirst()
-        .map(
-            unmatched ->
-                prefix
-                    + "PeerURLs: no match found for existing member ("
-                    + Long.toHexString(unmatched.getId())
-                    + ", "
-                    + unmatched.getPeerUrlsList()
-                    + ")");
+        .map(unmatched ->
+            prefix
+                + "PeerURLs: no match found for existing member ("
+                + Long.toHexString(unmatched.getId())
+                + ", "
+                + unmatched.getPeerUrlsList()
+                + ")");
   }
 }

@@ -133,11 +133,10 @@ final class DnsDiscovery {
           "error setting up initial cluster: "
               + (errors.isEmpty() ? "no SRV records found" : String.join("; ", errors)));
     }
-    members.forEach(
-        (name, urls) ->
-            log.atInfo()
-                .addKeyValue("node", name + "=" + urls)
-                .log("got bootstrap from DNS for etcd-server"));
+    members.forEach((name, urls) ->
+        log.atInfo()
+            .addKeyValue("node", name + "=" + urls)
+            .log("got bootstrap from DNS for etcd-server"));
     if (!members.containsKey(localName)) {
       throw new DiscoveryException(
           "error setting up initial cluster: cannot find local etcd member \""

@@ -43,10 +43,9 @@ record RemoteClusterVersion(Optional<ApiVersion> version, int featureLevel) {
   boolean isCompatibleWith(ApiVersion localVersion, int localLevel) {
     return featureLevel <= localLevel
         && version
-            .filter(
-                clusterVersion ->
-                    clusterVersion.compareTo(MIN_VERSION) < 0
-                        || clusterVersion.compareTo(localVersion) > 0)
+            .filter(clusterVersion ->
+                clusterVersion.compareTo(MIN_VERSION) < 0
+                    || clusterVersion.compareTo(localVersion) > 0)
             .isEmpty();
   }
 

@@ -110,14 +110,13 @@ final class SnapshotFetcher implements AutoCloseable {
             SnapshotTransferListener.NONE,
             nanoClock);
     this.staleness =
-        autoReplace.map(
-            replacement ->
-                replacement.watch(
-                    storage.storeIdentity(),
-                    storage.knownPeers().boot(),
-                    () -> members,
-                    () -> List.copyOf(rejections.values()),
-                    failure::complete));
+        autoReplace.map(replacement ->
+            replacement.watch(
+                storage.storeIdentity(),
+                storage.knownPeers().boot(),
+                () -> members,
+                () -> List.copyOf(rejections.values()),
+                failure::complete));
   }
 
   /// Starts serving the peer port, and dials the peers.

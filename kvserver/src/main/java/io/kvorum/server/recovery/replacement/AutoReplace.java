@@ -355,17 +355,16 @@ public final class AutoReplace {
   private void withLock(DirectoryStep step) throws DataDirectoryException {
     Identity identity = config.identity();
     var unused =
-        wrapFailures(
-            () -> {
-              Optional<LockedDirectory> locked =
-                  LockedDirectory.lock(identity.dataDirectory(), identity.logDirectory());
-              if (locked.isPresent()) {
-                try (LockedDirectory directory = locked.get()) {
-                  step.run(directory);
-                }
-              }
-              return locked;
-            });
+        wrapFailures(() -> {
+          Optional<LockedDirectory> locked =
+              LockedDirectory.lock(identity.dataDirectory(), identity.logDirectory());
+          if (locked.isPresent()) {
+            try (LockedDirectory directory = locked.get()) {
+              step.run(directory);
+            }
+          }
+          return locked;
+        });
   }
 
   private <T> T wrapFailures(Step<T> step) throws DataDirectoryException {

@@ -58,10 +58,9 @@ record ClusterView(
     if (!areOneCluster(authoritative)) {
       return this;
     }
-    return filter(
-        report ->
-            report.getMemberId() == 0
-                || authoritative.stream().allMatch(other -> matches(report, other)));
+    return filter(report ->
+        report.getMemberId() == 0
+            || authoritative.stream().allMatch(other -> matches(report, other)));
   }
 
   /// Returns whether `report` comes from another member of the incarnation that wrote the directory

@@ -321,11 +321,10 @@ final class StartupPolicy {
     // would confirm each other.
     List<List<String>> unconfirmed =
         members().stream()
-            .filter(
-                member ->
-                    !member.getLearner()
-                        && !member.equals(predecessor)
-                        && !canConfirmNeverStarted(member))
+            .filter(member ->
+                !member.getLearner()
+                    && !member.equals(predecessor)
+                    && !canConfirmNeverStarted(member))
             .map(StartupPolicy::sortedUrls)
             .toList();
     if (unconfirmed.isEmpty()) {
@@ -356,9 +355,8 @@ final class StartupPolicy {
   /// started itself.
   private boolean canConfirmNeverStarted(Member member) {
     return view.reportFrom(member.getPeerUrlsList())
-        .filter(
-            report ->
-                isEmpty(report) ? !hasStarted(member) : report.getMemberId() == member.getId())
+        .filter(report ->
+            isEmpty(report) ? !hasStarted(member) : report.getMemberId() == member.getId())
         .isPresent();
   }
 
@@ -368,19 +366,15 @@ final class StartupPolicy {
     Set<MemberId> voters = ClusterState.toConfiguration(members()).voters();
     return voters.stream()
         .filter(leader -> !leader.equals(self))
-        .anyMatch(
-            leader ->
-                voters.stream()
-                        .filter(voter -> !voter.equals(self) && follows(voter, leader))
-                        .count()
-                    > voters.size() / 2);
+        .anyMatch(leader ->
+            voters.stream().filter(voter -> !voter.equals(self) && follows(voter, leader)).count()
+                > voters.size() / 2);
   }
 
   private boolean follows(MemberId member, MemberId leader) {
     return view.running()
-        .anyMatch(
-            report ->
-                report.getMemberId() == member.value() && report.getLeaderId() == leader.value());
+        .anyMatch(report ->
+            report.getMemberId() == member.value() && report.getLeaderId() == leader.value());
   }
 
   private Optional<Member> findByUrls() {
@@ -391,9 +385,8 @@ final class StartupPolicy {
   /// ID, only that member matches. Otherwise, an old directory could take the name back from the
   /// member that has replaced it at other URLs.
   private Optional<Member> findByName() {
-    return find(
-        member ->
-            hasName(member) && ownId().filter(own -> own.value() != member.getId()).isEmpty());
+    return find(member ->
+        hasName(member) && ownId().filter(own -> own.value() != member.getId()).isEmpty());
   }
 
   private boolean hasName(Member member) {

@@ -19,16 +19,15 @@ record StartupPort(StartupPeerServer server, AtomicBoolean isAskedByMember)
   static StartupPort open(PeerEndpoint endpoint, Supplier<PeerReport> reports) throws IOException {
     AtomicBoolean isAskedByMember = new AtomicBoolean();
     return new StartupPort(
-        endpoint.serveOnly(
-            path -> {
-              PeerReport report = reports.get();
-              boolean isMember = path.equals(PeerReports.MEMBER_PATH);
-              if (isMember && StartupPolicy.isEmpty(report)) {
-                isAskedByMember.set(true);
-              }
-              return Optional.of(PeerReports.encode(report))
-                  .filter(unused -> isMember || path.equals(PeerReports.PATH));
-            }),
+        endpoint.serveOnly(path -> {
+          PeerReport report = reports.get();
+          boolean isMember = path.equals(PeerReports.MEMBER_PATH);
+          if (isMember && StartupPolicy.isEmpty(report)) {
+            isAskedByMember.set(true);
+          }
+          return Optional.of(PeerReports.encode(report))
+              .filter(unused -> isMember || path.equals(PeerReports.PATH));
+        }),
         isAskedByMember);
   }
 

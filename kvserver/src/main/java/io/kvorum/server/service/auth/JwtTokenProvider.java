@@ -161,17 +161,16 @@ final class JwtTokenProvider implements TokenProvider {
   /// Returns a new token, or empty if this member has no private key.
   Optional<String> issue(Principal.User user) {
     return keys.signing()
-        .map(
-            key ->
-                Jwts.builder()
-                    .header()
-                    .type("JWT")
-                    .and()
-                    .claim(USERNAME_CLAIM, user.name())
-                    .claim(REVISION_CLAIM, user.authRevision())
-                    .expiration(Date.from(now().plus(options.timeToLive())))
-                    .signWith(key, algorithm)
-                    .compact());
+        .map(key ->
+            Jwts.builder()
+                .header()
+                .type("JWT")
+                .and()
+                .claim(USERNAME_CLAIM, user.name())
+                .claim(REVISION_CLAIM, user.authRevision())
+                .expiration(Date.from(now().plus(options.timeToLive())))
+                .signWith(key, algorithm)
+                .compact());
   }
 
   @Override

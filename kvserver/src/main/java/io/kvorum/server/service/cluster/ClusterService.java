@@ -225,15 +225,14 @@ public final class ClusterService extends ClusterGrpc.ClusterImplBase {
   /// Returns the current members, ordered by ID.
   private List<Member> members() {
     return clusterState.get().membership().getMembersList().stream()
-        .map(
-            member ->
-                Member.newBuilder()
-                    .setID(member.getId())
-                    .setName(member.getName())
-                    .addAllPeerURLs(member.getPeerUrlsList())
-                    .addAllClientURLs(member.getClientUrlsList())
-                    .setIsLearner(member.getLearner())
-                    .build())
+        .map(member ->
+            Member.newBuilder()
+                .setID(member.getId())
+                .setName(member.getName())
+                .addAllPeerURLs(member.getPeerUrlsList())
+                .addAllClientURLs(member.getClientUrlsList())
+                .setIsLearner(member.getLearner())
+                .build())
         .toList();
   }
 }

@@ -51,11 +51,10 @@ public final class StoredLeases {
 
   private Listing listAll(ReadTxn txn, Runnable checkOpen) {
     long count =
-        txn.forEachLease(
-            lease -> {
-              checkOpen.run();
-              authorize(txn, lease.id());
-            });
+        txn.forEachLease(lease -> {
+          checkOpen.run();
+          authorize(txn, lease.id());
+        });
     return new Listing(
         count * (LEASE_BYTES + LEASE_HEAP_BYTES),
         () -> {

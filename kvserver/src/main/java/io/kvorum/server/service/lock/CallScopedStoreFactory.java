@@ -151,16 +151,14 @@ final class CallScopedStoreFactory {
         Consumer<Throwable> onFailure) {
       var unused =
           call(method, request)
-              .whenComplete(
-                  (response, failure) ->
-                      loop.execute(
-                          () -> {
-                            if (failure == null) {
-                              onSuccess.accept(response);
-                            } else {
-                              onFailure.accept(failure);
-                            }
-                          }));
+              .whenComplete((response, failure) ->
+                  loop.execute(() -> {
+                    if (failure == null) {
+                      onSuccess.accept(response);
+                    } else {
+                      onFailure.accept(failure);
+                    }
+                  }));
     }
 
     /// If a transaction has timed out, runs `action` if this member applies it after all.
@@ -195,18 +193,17 @@ final class CallScopedStoreFactory {
     /// audit log still attributes it to the call.
     CompletableFuture<ApplyResult> internalTxn(Txn txn) {
       CompletableFuture<ApplyResult> result = new CompletableFuture<>();
-      context.run(
-          () ->
-              writeExecutor.submitInternal(
-                  LogCommand.newBuilder().setTxn(txn.request()),
-                  outcome -> {
-                    switch (outcome) {
-                      case Outcome.Completed(var applyResult) -> result.complete(applyResult);
-                      case Outcome.Failed(var failure) ->
-                          result.completeExceptionally(
-                              GrpcErrors.toStatus(failure).asRuntimeException());
-                    }
-                  }));
+      context.run(() ->
+          writeExecutor.submitInternal(
+              LogCommand.newBuilder().setTxn(txn.request()),
+              outcome -> {
+                switch (outcome) {
+                  case Outcome.Completed(var applyResult) -> result.complete(applyResult);
+                  case Outcome.Failed(var failure) ->
+                      result.completeExceptionally(
+                          GrpcErrors.toStatus(failure).asRuntimeException());
+                }
+              }));
       return result;
     }
 

@@ -49,12 +49,11 @@ final class LoopbackCall<ReqT, RespT, M> extends ServerCall<ReqT, RespT> {
         new LoopbackCall<>(service.getMethodDescriptor(), method, loop);
     call.stream
         .addTo(Context.current())
-        .run(
-            () -> {
-              call.handler = service.getServerCallHandler().startCall(call, new Metadata());
-              call.handler.onMessage(call.serverMethod.parseRequest(request));
-              call.handler.onHalfClose();
-            });
+        .run(() -> {
+          call.handler = service.getServerCallHandler().startCall(call, new Metadata());
+          call.handler.onMessage(call.serverMethod.parseRequest(request));
+          call.handler.onHalfClose();
+        });
     return call.response;
   }
 

@@ -18,12 +18,11 @@ final class SharedEventSource implements ResponseSource {
   SharedEventSource(List<WatchFrame> frames, SharedEvents.Reader events) {
     this.responses =
         frames.stream()
-            .map(
-                frame ->
-                    new Outline(
-                        new WatchFrame(frame.head(), List.of(), frame.withPrevKv()),
-                        frame.eventBytes(),
-                        frame.events().size()))
+            .map(frame ->
+                new Outline(
+                    new WatchFrame(frame.head(), List.of(), frame.withPrevKv()),
+                    frame.eventBytes(),
+                    frame.events().size()))
             .toList();
     this.events = events;
   }

@@ -284,14 +284,13 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   public Optional<Runnable> tryReserveChunks(long heapBytes) {
     return memory
         .tryTake(heapBytes)
-        .map(
-            granted -> {
-              SnapshotPins.Pin pin = service.snapshotPins.add(account, transport::preempt);
-              return () -> {
-                pin.release();
-                granted.release();
-              };
-            });
+        .map(granted -> {
+          SnapshotPins.Pin pin = service.snapshotPins.add(account, transport::preempt);
+          return () -> {
+            pin.release();
+            granted.release();
+          };
+        });
   }
 
   @Override

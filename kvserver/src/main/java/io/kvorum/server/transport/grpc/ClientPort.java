@@ -127,11 +127,10 @@ public final class ClientPort implements AutoCloseable {
     SocketAddress address = listener.address();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address, InternalNettyServerCredentials.create(negotiator))
-            .channelFactory(
-                () ->
-                    listener.url().scheme().isUnixSocket()
-                        ? new EpollServerDomainSocketChannel()
-                        : TcpChannels.newServerChannel(address))
+            .channelFactory(() ->
+                listener.url().scheme().isUnixSocket()
+                    ? new EpollServerDomainSocketChannel()
+                    : TcpChannels.newServerChannel(address))
             .bossEventLoopGroup(loops.group())
             .workerEventLoopGroup(loops.group())
             .directExecutor()

@@ -49,11 +49,10 @@ final class DataWriter extends ChannelOutboundHandlerAdapter {
       isFlushScheduled = true;
       context
           .executor()
-          .execute(
-              () -> {
-                isFlushScheduled = false;
-                context.channel().flush(); // via the HTTP/2 handler, which applies flow control
-              });
+          .execute(() -> {
+            isFlushScheduled = false;
+            context.channel().flush(); // via the HTTP/2 handler, which applies flow control
+          });
     }
   }
 

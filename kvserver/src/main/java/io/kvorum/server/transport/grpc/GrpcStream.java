@@ -289,11 +289,10 @@ final class GrpcStream extends CallStream {
     for (ByteBuf buffer : part.buffers()) {
       int bytes = buffer.readableBytes();
       ChannelPromise promise = context.newPromise();
-      promise.addListener(
-          result -> {
-            account.connection().recordSent(bytes);
-            onDone.accept(bytes);
-          });
+      promise.addListener(result -> {
+        account.connection().recordSent(bytes);
+        onDone.accept(bytes);
+      });
       writer.writeData(context, stream, buffer, promise);
     }
   }

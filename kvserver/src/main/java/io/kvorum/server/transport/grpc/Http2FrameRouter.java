@@ -245,13 +245,12 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
   private List<GrpcStream> calls() {
     List<GrpcStream> calls = new ArrayList<>();
     try {
-      connection.forEachActiveStream(
-          stream -> {
-            if (stream.getProperty(streamKey) instanceof GrpcStream call) {
-              calls.add(call);
-            }
-            return true;
-          });
+      connection.forEachActiveStream(stream -> {
+        if (stream.getProperty(streamKey) instanceof GrpcStream call) {
+          calls.add(call);
+        }
+        return true;
+      });
     } catch (Http2Exception e) {
       throw new IllegalStateException("unexpected visitor exception", e);
     }

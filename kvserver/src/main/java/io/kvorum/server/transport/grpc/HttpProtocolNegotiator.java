@@ -191,13 +191,12 @@ record HttpProtocolNegotiator(
       return listenerContext
           .tls()
           .flatMap(tls -> tls.clientCommonName(channel))
-          .map(
-              name ->
-                  InternalProtocolNegotiationEvent.withAttributes(
-                      event,
-                      InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()
-                          .set(ClientPort.COMMON_NAME, name)
-                          .build()))
+          .map(name ->
+              InternalProtocolNegotiationEvent.withAttributes(
+                  event,
+                  InternalProtocolNegotiationEvent.getAttributes(event).toBuilder()
+                      .set(ClientPort.COMMON_NAME, name)
+                      .build()))
           .orElse(event);
     }
 

@@ -100,11 +100,10 @@ public final class ConnectionAdmitter {
     Optional<Channel> evicted = addPending(channel, new PendingState(activity.host(), deadline));
     channel
         .closeFuture()
-        .addListener(
-            future -> {
-              clearPending(channel);
-              account.close();
-            });
+        .addListener(future -> {
+          clearPending(channel);
+          account.close();
+        });
     hook.accept(channel);
     evicted.ifPresent(oldest -> refuse(oldest, Refusals.Reason.CONNECTIONS));
     if (isAborted) {

@@ -247,11 +247,10 @@ public final class HttpExchange {
     state = State.COMPLETE;
     body.discard();
     write(last)
-        .addListener(
-            future -> {
-              untrack();
-              transport.onResponseSent();
-            });
+        .addListener(future -> {
+          untrack();
+          transport.onResponseSent();
+        });
   }
 
   @CanIgnoreReturnValue
@@ -262,12 +261,11 @@ public final class HttpExchange {
   }
 
   private ChannelFuture abortOnFailure(ChannelFuture write) {
-    return write.addListener(
-        result -> {
-          if (!result.isSuccess()) {
-            transport.forceClose();
-          }
-        });
+    return write.addListener(result -> {
+      if (!result.isSuccess()) {
+        transport.forceClose();
+      }
+    });
   }
 
   /// Marks this exchange as serving a gRPC call. Graceful shutdown does not wait for it if the call
@@ -369,12 +367,11 @@ public final class HttpExchange {
     if (state == State.STREAMING && !data.isEmpty()) {
       unsentBytes += data.size();
       writeData(data)
-          .addListener(
-              result -> {
-                if (result.isSuccess()) {
-                  transport.context().executor().execute(() -> onBytesSent(data.size()));
-                } // on failure, the exchange is about to close
-              });
+          .addListener(result -> {
+            if (result.isSuccess()) {
+              transport.context().executor().execute(() -> onBytesSent(data.size()));
+            } // on failure, the exchange is about to close
+          });
     }
   }
 

@@ -56,20 +56,18 @@ public final class LingeringCloseHandler extends ChannelDuplexHandler {
     isClosing = true;
     context
         .writeAndFlush(Unpooled.EMPTY_BUFFER)
-        .addListener(
-            future -> {
-              var unused = channel.shutdownOutput();
-            });
+        .addListener(future -> {
+          var unused = channel.shutdownOutput();
+        });
     channel.config().setAutoRead(true);
     ScheduledFuture<?> timeout =
         context.executor().schedule(() -> closeNow(channel), LINGER_MILLIS, MILLISECONDS);
     channel
         .closeFuture()
-        .addListener(
-            future -> {
-              timeout.cancel(false);
-              promise.trySuccess();
-            });
+        .addListener(future -> {
+          timeout.cancel(false);
+          promise.trySuccess();
+        });
   }
 
   @Override

@@ -165,11 +165,10 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
         .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
     channel
         .eventLoop()
-        .execute(
-            () -> {
-              var unused = channel.writeAndFlush(request);
-              channel.pipeline().addFirst(new FirstByteTimeout(timeout));
-            });
+        .execute(() -> {
+          var unused = channel.writeAndFlush(request);
+          channel.pipeline().addFirst(new FirstByteTimeout(timeout));
+        });
   }
 
   /// Times out an unresponsive peer without waiting for [#GRACE_PERIOD].

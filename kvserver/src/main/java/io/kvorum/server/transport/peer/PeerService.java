@@ -168,13 +168,12 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
   /// Returns the mismatches with all peers, for a health report.
   public List<HealthReport.ProtocolMismatch> protocolMismatches() {
     return transport.links().protocolMismatches().stream()
-        .map(
-            mismatch ->
-                HealthReport.ProtocolMismatch.newBuilder()
-                    .setMemberId(mismatch.peer().value())
-                    .setPeerVersion(mismatch.peerVersion())
-                    .setOwnVersion(mismatch.ownVersion())
-                    .build())
+        .map(mismatch ->
+            HealthReport.ProtocolMismatch.newBuilder()
+                .setMemberId(mismatch.peer().value())
+                .setPeerVersion(mismatch.peerVersion())
+                .setOwnVersion(mismatch.ownVersion())
+                .build())
         .toList();
   }
 
@@ -239,13 +238,12 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
     reportPeerApplied(adoptedEntry);
     knownPeers
         .all()
-        .forEach(
-            (peer, known) -> {
-              if (known.rejects()) {
-                voteGuard.onRejected(peer);
-                rejections.put(peer, EARLIER_REJECTION);
-              }
-            });
+        .forEach((peer, known) -> {
+          if (known.rejects()) {
+            voteGuard.onRejected(peer);
+            rejections.put(peer, EARLIER_REJECTION);
+          }
+        });
     transport.links().setHistory(history);
     transport.links().updateIncarnation(cluster.get().incarnation());
     transport.serve(
@@ -262,10 +260,9 @@ public final class PeerService implements RaftMessageSender, AutoCloseable {
                             : serveHttp(path, config, knownPeers, cluster.get(), history.get()),
                     rejections))
             .withSnapshots(snapshots)
-            .withVoters(
-                () ->
-                    ClusterState.toConfiguration(cluster.get().membership().getMembersList())
-                        .voters()));
+            .withVoters(() ->
+                ClusterState.toConfiguration(cluster.get().membership().getMembersList())
+                    .voters()));
   }
 
   /// A log that was adopted from etcd counts as applied by a peer, even if no peer has it any more.

@@ -27,12 +27,11 @@ public final class StatusEndpoint {
 
   static List<ServerStatus.Rejection> toProto(Map<MemberId, String> rejections) {
     return rejections.entrySet().stream()
-        .map(
-            it ->
-                ServerStatus.Rejection.newBuilder()
-                    .setMemberId(it.getKey().value())
-                    .setReason(it.getValue())
-                    .build())
+        .map(it ->
+            ServerStatus.Rejection.newBuilder()
+                .setMemberId(it.getKey().value())
+                .setReason(it.getValue())
+                .build())
         .toList();
   }
 

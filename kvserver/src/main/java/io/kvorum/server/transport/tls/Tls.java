@@ -209,26 +209,25 @@ public final class Tls implements AutoCloseable {
         endpointType == EndpointType.PEER ? PEER_HANDSHAKE_TIMEOUT.toMillis() : 0);
     handler
         .handshakeFuture()
-        .addListener(
-            handshake -> {
-              if (handshake.isSuccess()) {
-                X509Certificate[] chain = getPeerChain(handler);
-                if (!(handler.engine() instanceof ReferenceCountedOpenSslEngine)) {
-                  fallback.onSuccess(host, chain);
-                }
-                trackConnection(channel, new RemoteIdentity(chain, tlsRole), credentials);
-                return;
-              }
-              fallback.onFailure(host, handshake.cause(), System.nanoTime());
-              if (tlsRole == TlsRole.CLIENT) {
-                recordRejection(channel, describeFailure(handshake.cause()));
-              } else if (channel.isRegistered()) { // otherwise it never connected
-                // Downstream handlers report the error, and must see it before the channel closes.
-                channel
-                    .pipeline()
-                    .fireExceptionCaught(new IOException(describeFailure(handshake.cause())));
-              }
-            });
+        .addListener(handshake -> {
+          if (handshake.isSuccess()) {
+            X509Certificate[] chain = getPeerChain(handler);
+            if (!(handler.engine() instanceof ReferenceCountedOpenSslEngine)) {
+              fallback.onSuccess(host, chain);
+            }
+            trackConnection(channel, new RemoteIdentity(chain, tlsRole), credentials);
+            return;
+          }
+          fallback.onFailure(host, handshake.cause(), System.nanoTime());
+          if (tlsRole == TlsRole.CLIENT) {
+            recordRejection(channel, describeFailure(handshake.cause()));
+          } else if (channel.isRegistered()) { // otherwise it never connected
+            // Downstream handlers report the error, and must see it before the channel closes.
+            channel
+                .pipeline()
+                .fireExceptionCaught(new IOException(describeFailure(handshake.cause())));
+          }
+        });
     return handler;
   }
 

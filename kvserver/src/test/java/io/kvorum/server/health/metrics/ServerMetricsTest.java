@@ -222,17 +222,16 @@ class ServerMetricsTest {
     var submitter =
         metrics
             .requests()
-            .instrument(
-                (_, command, _, callback) -> {
-                  clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(3));
-                  if (command.hasPut()) {
-                    callback.onApplied(APPLIED);
-                  } else if (command.hasTxn()) {
-                    callback.onFailed(new ProposalFailure.NoLeader());
-                  } else {
-                    callback.onFailed(new ProposalFailure.TooManyRequests());
-                  }
-                });
+            .instrument((_, command, _, callback) -> {
+              clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(3));
+              if (command.hasPut()) {
+                callback.onApplied(APPLIED);
+              } else if (command.hasTxn()) {
+                callback.onFailed(new ProposalFailure.NoLeader());
+              } else {
+                callback.onFailed(new ProposalFailure.TooManyRequests());
+              }
+            });
     ProposalTracker.Callback nobody =
         new ProposalTracker.Callback() {
           @Override
@@ -269,12 +268,11 @@ class ServerMetricsTest {
     var barrier =
         metrics
             .requests()
-            .instrumentReads(
-                (_, _, callback) -> {
-                  clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(501));
-                  callback.onReadReady();
-                  callback.onFailure(ReadFailure.STOPPED);
-                });
+            .instrumentReads((_, _, callback) -> {
+              clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(501));
+              callback.onReadReady();
+              callback.onFailure(ReadFailure.STOPPED);
+            });
 
     barrier.whenReady(
         Runnable::run,
@@ -296,11 +294,10 @@ class ServerMetricsTest {
     metrics.walListener().onWrite(4096, 2_000_000);
     metrics.walListener().onSync(900_000);
     metrics
-        .instrumentDefragmentation(
-            () -> {
-              assertSample("etcd_disk_defrag_inflight 1");
-              clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(150));
-            })
+        .instrumentDefragmentation(() -> {
+          assertSample("etcd_disk_defrag_inflight 1");
+          clock.addAndGet(TimeUnit.MILLISECONDS.toNanos(150));
+        })
         .run();
 
     assertSample("etcd_disk_wal_write_bytes_total 4096");

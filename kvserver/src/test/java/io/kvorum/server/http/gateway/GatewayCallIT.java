@@ -54,12 +54,11 @@ class GatewayCallIT {
     public StreamObserver<WatchRequest> watch(StreamObserver<WatchResponse> responses) {
       var call = (ServerCallStreamObserver<WatchResponse>) responses;
       call.setOnCancelHandler(() -> sentBeforeCancel.complete(sent));
-      call.setOnReadyHandler(
-          () -> {
-            while (call.isReady()) {
-              call.onNext(WatchResponse.newBuilder().setWatchId(sent++).build());
-            }
-          });
+      call.setOnReadyHandler(() -> {
+        while (call.isReady()) {
+          call.onNext(WatchResponse.newBuilder().setWatchId(sent++).build());
+        }
+      });
       return new StreamObserver<>() {
         @Override
         public void onNext(WatchRequest request) {}

@@ -167,12 +167,11 @@ class UnresponsivePeerIT {
       }
 
       Future<KvorumServer> start =
-          executor.submit(
-              () ->
-                  member
-                      .builder(List.of(member))
-                      .set("initial-cluster", EmbeddedMember.initialCluster(cluster))
-                      .start());
+          executor.submit(() ->
+              member
+                  .builder(List.of(member))
+                  .set("initial-cluster", EmbeddedMember.initialCluster(cluster))
+                  .start());
 
       try {
         awaitLine(lines, "https://127.0.0.1:" + peers.getFirst().getLocalPort());

@@ -48,15 +48,14 @@ final class ClusterLoad implements AutoCloseable {
   void assertConsistent() {
     awaitWrites();
     Set<String> expected = Set.copyOf(acknowledged);
-    eventually(
-        () -> {
-          long revision = members.getFirst().put("fence", "");
-          List<KeyValue> reference = members.getFirst().readAll(revision);
-          assertThat(reference).map(kv -> kv.getKey().toStringUtf8()).containsAll(expected);
-          for (RunningMember member : members) {
-            assertThat(member.readAll(revision).equals(reference)).isTrue();
-          }
-        });
+    eventually(() -> {
+      long revision = members.getFirst().put("fence", "");
+      List<KeyValue> reference = members.getFirst().readAll(revision);
+      assertThat(reference).map(kv -> kv.getKey().toStringUtf8()).containsAll(expected);
+      for (RunningMember member : members) {
+        assertThat(member.readAll(revision).equals(reference)).isTrue();
+      }
+    });
     members.forEach(RunningMember::assertNotStopped);
   }
 

@@ -89,12 +89,11 @@ class RepairIT {
 
   /// Waits until the member serves again after exactly `count` repairs in this run.
   private static void awaitRepairs(RunningMember member, int count) {
-    eventually(
-        () ->
-            assertThat(member.get("/metrics"))
-                .contains(
-                    "kvorum_automatic_actions_total{action=\"store_repair\"} " + count,
-                    "kvorum_server_state{state=\"serving\"} 1"));
+    eventually(() ->
+        assertThat(member.get("/metrics"))
+            .contains(
+                "kvorum_automatic_actions_total{action=\"store_repair\"} " + count,
+                "kvorum_server_state{state=\"serving\"} 1"));
   }
 
   private static List<Path> files(Path directory, String pattern) throws IOException {
@@ -218,29 +217,26 @@ class RepairIT {
     eventually(() -> assertThat(a.metric("kvorum_repair_limit_reached")).isEqualTo(1));
     a.stop();
     a.launch();
-    eventually(
-        () ->
-            assertThat(a.getWithStatus("/readyz")).startsWith("503").contains("repaired 3 times"));
+    eventually(() ->
+        assertThat(a.getWithStatus("/readyz")).startsWith("503").contains("repaired 3 times"));
     assertThat(a.getWithStatus("/livez")).startsWith("200");
     assertThatThrownBy(() -> a.readAll(0)).hasMessageStartingWith("UNAVAILABLE");
     load.awaitWrites();
-    eventually(
-        () -> {
-          ClusterReport cluster = requireNonNull(monitors.get("b")).reporter().collect().join();
-          assertThat(cluster.quorum().failureTolerance()).isZero();
-          assertThat(cluster.unreachable()).singleElement().matches(cluster::isRepairing);
-        });
-    eventually(
-        () -> {
-          try {
-            var _ =
-                ClusterGrpc.newBlockingStub(b.channel())
-                    .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
-          } catch (StatusRuntimeException _) {
-            // The others have not been connected for long enough, or it has been removed.
-          }
-          assertThat(a.embedded().exitCodes()).containsExactly(0);
-        });
+    eventually(() -> {
+      ClusterReport cluster = requireNonNull(monitors.get("b")).reporter().collect().join();
+      assertThat(cluster.quorum().failureTolerance()).isZero();
+      assertThat(cluster.unreachable()).singleElement().matches(cluster::isRepairing);
+    });
+    eventually(() -> {
+      try {
+        var _ =
+            ClusterGrpc.newBlockingStub(b.channel())
+                .memberRemove(MemberRemoveRequest.newBuilder().setID(id).build());
+      } catch (StatusRuntimeException _) {
+        // The others have not been connected for long enough, or it has been removed.
+      }
+      assertThat(a.embedded().exitCodes()).containsExactly(0);
+    });
   }
 
   @Test
@@ -279,10 +275,9 @@ class RepairIT {
     b.launch();
 
     for (RunningMember member : List.of(a, b)) {
-      eventually(
-          () ->
-              assertThat(member.getWithStatus("/readyz"))
-                  .contains("too many voters are down or damaged"));
+      eventually(() ->
+          assertThat(member.getWithStatus("/readyz"))
+              .contains("too many voters are down or damaged"));
     }
     b.stop();
     FileOperations.deleteTree(b.file("damaged"));

@@ -156,12 +156,11 @@ final class LifecycleOracles {
 
   private boolean wasWiped(SimulatedDisk disk, long cluster) {
     return opened.stream()
-        .anyMatch(
-            other ->
-                !other.equals(disk)
-                    && other.id().equals(disk.id())
-                    && (other.log.state.cluster() == cluster
-                        || participants.getOrDefault(cluster, Set.of()).contains(other)));
+        .anyMatch(other ->
+            !other.equals(disk)
+                && other.id().equals(disk.id())
+                && (other.log.state.cluster() == cluster
+                    || participants.getOrDefault(cluster, Set.of()).contains(other)));
   }
 
   private void exempt(Set<Long> cases, long key, Event reason) {
@@ -256,22 +255,20 @@ final class LifecycleOracles {
   /// Returns the clusters in which a majority of the voters is intact and in its place.
   Set<Long> clustersThatMustServe() {
     Set<Long> clusters = new TreeSet<>();
-    committed.forEach(
-        (cluster, latest) -> {
-          if (!forkedClusters.contains(cluster)
-              && hasIntactMajority(latest)
-              && world.site(0).stream()
-                  .allMatch(
-                      server ->
-                          server.disk == null
-                              || server.disk.isFaulted
-                              || server.disk.state().cluster() != cluster
-                              || !latest.voters.contains(server.disk.id())
-                              || (hasIntactMajority(server.disk.applied)
-                                  && hasIntactMajority(server.disk.log)))) {
-            clusters.add(cluster);
-          }
-        });
+    committed.forEach((cluster, latest) -> {
+      if (!forkedClusters.contains(cluster)
+          && hasIntactMajority(latest)
+          && world.site(0).stream()
+              .allMatch(server ->
+                  server.disk == null
+                      || server.disk.isFaulted
+                      || server.disk.state().cluster() != cluster
+                      || !latest.voters.contains(server.disk.id())
+                      || (hasIntactMajority(server.disk.applied)
+                          && hasIntactMajority(server.disk.log)))) {
+        clusters.add(cluster);
+      }
+    });
     return clusters;
   }
 
@@ -281,10 +278,9 @@ final class LifecycleOracles {
     SimulatedLog latest = requireNonNull(committed.get(cluster));
     List<SimulatedDisk> voters =
         world.site(0).stream()
-            .flatMap(
-                server ->
-                    Stream.ofNullable(server.disk)
-                        .filter(disk -> server.replica != null || !disk.isFaulted))
+            .flatMap(server ->
+                Stream.ofNullable(server.disk)
+                    .filter(disk -> server.replica != null || !disk.isFaulted))
             .filter(disk -> !disk.needsRepair || disk.divergence == 0)
             .filter(disk -> disk.state().cluster() == cluster && latest.voters.contains(disk.id()))
             .toList();
@@ -298,15 +294,14 @@ final class LifecycleOracles {
   private boolean hasIntactMajority(SimulatedLog log) {
     long intact =
         log.state.membership().getMembersList().stream()
-            .filter(
-                member -> {
-                  SimulatedDisk disk = world.server(0, member.getPeerUrls(0)).disk;
-                  return !member.getLearner()
-                      && disk != null
-                      && !disk.isFaulted
-                      && disk.id().value() == member.getId()
-                      && disk.state().cluster() == log.state.cluster();
-                })
+            .filter(member -> {
+              SimulatedDisk disk = world.server(0, member.getPeerUrls(0)).disk;
+              return !member.getLearner()
+                  && disk != null
+                  && !disk.isFaulted
+                  && disk.id().value() == member.getId()
+                  && disk.state().cluster() == log.state.cluster();
+            })
             .count();
     return intact > log.voters.size() / 2;
   }

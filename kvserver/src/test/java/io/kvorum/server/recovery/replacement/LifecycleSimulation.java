@@ -76,12 +76,8 @@ final class LifecycleSimulation {
     }
     Membership.Builder initial = Membership.newBuilder();
     site(0)
-        .forEach(
-            server ->
-                initial
-                    .addMembersBuilder()
-                    .setId(initialId(server).value())
-                    .addPeerUrls(server.name));
+        .forEach(server ->
+            initial.addMembersBuilder().setId(initialId(server).value()).addPeerUrls(server.name));
     this.bootstrapLog = new SimulatedLog(new EntryId(1, 1), 0, initial.build(), 0);
   }
 

@@ -73,14 +73,13 @@ class LifecycleSimulationTest {
   private Stream<String> violations(long seeds, Set<Fix> reverted, Set<Action> actions) {
     return LongStream.range(0, seeds)
         .boxed()
-        .flatMap(
-            seed -> {
-              try {
-                new LifecycleSimulation(seed, reverted, counts).run(actions);
-                return Stream.empty();
-              } catch (LifecycleOracles.Violation violation) {
-                return Stream.of("seed " + seed + ": " + violation.getMessage() + "\n");
-              }
-            });
+        .flatMap(seed -> {
+          try {
+            new LifecycleSimulation(seed, reverted, counts).run(actions);
+            return Stream.empty();
+          } catch (LifecycleOracles.Violation violation) {
+            return Stream.of("seed " + seed + ": " + violation.getMessage() + "\n");
+          }
+        });
   }
 }

@@ -60,13 +60,11 @@ final class SimulatedLog {
 
     State update(MemberId member, UnaryOperator<Member.Builder> change) {
       return member(member)
-          .map(
-              old ->
-                  withMembership(
-                      membership.toBuilder()
-                          .setMembers(
-                              membership.getMembersList().indexOf(old),
-                              change.apply(old.toBuilder()))))
+          .map(old ->
+              withMembership(
+                  membership.toBuilder()
+                      .setMembers(
+                          membership.getMembersList().indexOf(old), change.apply(old.toBuilder()))))
           .orElse(this);
     }
 
@@ -76,12 +74,11 @@ final class SimulatedLog {
 
     State remove(MemberId member) {
       return member(member)
-          .map(
-              old ->
-                  withMembership(
-                      membership.toBuilder()
-                          .removeMembers(membership.getMembersList().indexOf(old))
-                          .addRemoved(old.getId())))
+          .map(old ->
+              withMembership(
+                  membership.toBuilder()
+                      .removeMembers(membership.getMembersList().indexOf(old))
+                      .addRemoved(old.getId())))
           .orElse(this);
     }
 

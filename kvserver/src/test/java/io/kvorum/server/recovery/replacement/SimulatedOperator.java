@@ -77,12 +77,11 @@ final class SimulatedOperator {
       }
       case ROLL_BACK -> take(snapshots, server::equals).ifPresent(it -> attach(server, it));
       case CLONE ->
-          disk.ifPresent(
-              it -> {
-                SimulatedServer clone = world.server(1, server.name);
-                attach(clone, it.copy());
-                clone.isUp = true;
-              });
+          disk.ifPresent(it -> {
+            SimulatedServer clone = world.server(1, server.name);
+            attach(clone, it.copy());
+            clone.isUp = true;
+          });
       case RESTORE ->
           attach(
               server,
@@ -95,25 +94,22 @@ final class SimulatedOperator {
               .ifPresent(it -> force(server, it));
       case ADD_MEMBER -> add(server);
       case CORRUPT_LOG ->
-          disk.ifPresent(
-              it -> {
-                it.isFaulted = true;
-                it.isStale = true;
-                server.kill();
-              });
+          disk.ifPresent(it -> {
+            it.isFaulted = true;
+            it.isStale = true;
+            server.kill();
+          });
       case CORRUPT_STORE ->
-          disk.ifPresent(
-              it -> {
-                it.isFaulted = true;
-                it.needsRepair = true;
-                server.kill();
-              });
+          disk.ifPresent(it -> {
+            it.isFaulted = true;
+            it.needsRepair = true;
+            server.kill();
+          });
       case DIVERGE ->
-          disk.ifPresent(
-              it -> {
-                it.isFaulted = true;
-                it.divergence = world.random.nextLong() | 1;
-              });
+          disk.ifPresent(it -> {
+            it.isFaulted = true;
+            it.divergence = world.random.nextLong() | 1;
+          });
     }
   }
 
@@ -168,20 +164,14 @@ final class SimulatedOperator {
     world
         .replicas()
         .filter(SimulatedReplica::canReconfigure)
-        .filter(
-            leader ->
-                leader.disk.state().membership().getMembersList().stream()
-                    .noneMatch(member -> member.getPeerUrls(0).equals(server.name)))
+        .filter(leader ->
+            leader.disk.state().membership().getMembersList().stream()
+                .noneMatch(member -> member.getPeerUrls(0).equals(server.name)))
         .findFirst()
-        .ifPresent(
-            leader ->
-                leader.propose(
-                    state ->
-                        state.add(
-                            Member.newBuilder()
-                                .setId(id)
-                                .addPeerUrls(server.name)
-                                .setLearner(true))));
+        .ifPresent(leader ->
+            leader.propose(state ->
+                state.add(
+                    Member.newBuilder().setId(id).addPeerUrls(server.name).setLearner(true))));
   }
 
   /// Follows the remedy for CORRUPT: removes a voter that cannot be started, or else a wrong one,

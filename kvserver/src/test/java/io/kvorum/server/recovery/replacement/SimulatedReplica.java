@@ -132,11 +132,10 @@ final class SimulatedReplica {
   private void dial() {
     dialed
         .keySet()
-        .removeIf(
-            peer ->
-                !isReachable(peer)
-                    || disk.state().member(peer.disk.id()).isEmpty()
-                    || peer.disk.state().isRemoved(disk.id()));
+        .removeIf(peer ->
+            !isReachable(peer)
+                || disk.state().member(peer.disk.id()).isEmpty()
+                || peer.disk.state().isRemoved(disk.id()));
     isRejected = false;
     voteGuard.dropRejections(disk.state()::isRemoved);
     warnedBy.removeIf(disk.state()::isRemoved);
@@ -259,11 +258,8 @@ final class SimulatedReplica {
       return;
     }
     List<SimulatedReplica> quorum = peers();
-    quorum.removeIf(
-        peer ->
-            peer.leader != null
-                || !disk.applied.voters.contains(peer.disk.id())
-                || world.isDelayed());
+    quorum.removeIf(peer ->
+        peer.leader != null || !disk.applied.voters.contains(peer.disk.id()) || world.isDelayed());
     for (SimulatedReplica peer : quorum) {
       disk.term = Math.max(disk.term, peer.disk.term);
       adoptCommit(peer);
@@ -305,14 +301,13 @@ final class SimulatedReplica {
   private void revalidateIfChanged(Incarnation before) {
     if (!before.equals(disk.state().incarnation())) {
       new LinkedHashMap<>(dialed)
-          .forEach(
-              (peer, connection) -> {
-                if (accepts(connection.peer())) {
-                  remember(connection);
-                } else {
-                  disconnect(peer);
-                }
-              });
+          .forEach((peer, connection) -> {
+            if (accepts(connection.peer())) {
+              remember(connection);
+            } else {
+              disconnect(peer);
+            }
+          });
     }
   }
 
@@ -381,11 +376,10 @@ final class SimulatedReplica {
       world.trace(follower.server, "installs a snapshot");
       boolean canBeContradicted =
           peers().stream()
-              .anyMatch(
-                  peer ->
-                      disk.applied.voters.contains(peer.disk.id())
-                          && peer.disk.applied.index() == disk.applied.index()
-                          && peer.disk.divergence != disk.divergence);
+              .anyMatch(peer ->
+                  disk.applied.voters.contains(peer.disk.id())
+                      && peer.disk.applied.index() == disk.applied.index()
+                      && peer.disk.divergence != disk.divergence);
       world.oracles.onSnapshot(disk, follower.disk, canBeContradicted);
       Incarnation before = follower.disk.state().incarnation();
       follower.disk.install(disk);
@@ -407,24 +401,21 @@ final class SimulatedReplica {
   private void publishAttributes() {
     reachableLeader()
         .filter(it -> !isServing() && (attributes == null || !it.disk.log.startsWith(attributes)))
-        .ifPresent(
-            it -> {
-              long id = world.nextNumber();
-              it.propose(
-                  state ->
-                      (state.incarnation().isCommitted()
-                              ? state
-                              : state.withIncarnation(
-                                  new Incarnation(state.incarnation().origin(), id)))
-                          .update(
-                              disk.id(),
-                              member ->
-                                  member
-                                      .setName(server.name)
-                                      .clearClientUrls()
-                                      .addClientUrls(server.name)));
-              attributes = it.disk.log;
-            });
+        .ifPresent(it -> {
+          long id = world.nextNumber();
+          it.propose(state ->
+              (state.incarnation().isCommitted()
+                      ? state
+                      : state.withIncarnation(new Incarnation(state.incarnation().origin(), id)))
+                  .update(
+                      disk.id(),
+                      member ->
+                          member
+                              .setName(server.name)
+                              .clearClientUrls()
+                              .addClientUrls(server.name)));
+          attributes = it.disk.log;
+        });
   }
 
   /// Returns whether the write was acknowledged.
@@ -462,16 +453,15 @@ final class SimulatedReplica {
       return false;
     }
     long id = world.nextNumber();
-    propose(
-        state ->
-            state
-                .remove(target)
-                .add(
-                    Member.newBuilder()
-                        .setId(id)
-                        .addPeerUrls(url)
-                        .setLearner(true)
-                        .setReplacement(true)));
+    propose(state ->
+        state
+            .remove(target)
+            .add(
+                Member.newBuilder()
+                    .setId(id)
+                    .addPeerUrls(url)
+                    .setLearner(true)
+                    .setReplacement(true)));
     return true;
   }
 
@@ -518,11 +508,10 @@ final class SimulatedReplica {
         () ->
             reachableLeader()
                 .filter(it -> !it.disk.log.state.hasAlarm())
-                .ifPresent(
-                    it -> {
-                      world.count(Event.ALARM);
-                      it.propose(state -> state.withAlarm(true));
-                    }));
+                .ifPresent(it -> {
+                  world.count(Event.ALARM);
+                  it.propose(state -> state.withAlarm(true));
+                }));
   }
 
   private void repair() {

@@ -152,14 +152,13 @@ final class SimulatedServer {
         .setMemberId(own.id().value())
         .setIncarnationOrigin(incarnation.origin())
         .setIncarnationId(incarnation.id());
-    own.knownPeers.forEach(
-        (member, known) ->
-            report
-                .addKnownPeersBuilder()
-                .setMemberId(member.value())
-                .setStoreUuid(known.storeUuid().toString())
-                .setBootEpoch(known.boot().epoch())
-                .setBootId(known.boot().id()));
+    own.knownPeers.forEach((member, known) ->
+        report
+            .addKnownPeersBuilder()
+            .setMemberId(member.value())
+            .setStoreUuid(known.storeUuid().toString())
+            .setBootEpoch(known.boot().epoch())
+            .setBootId(known.boot().id()));
     if (replica == null || own.needsRepair) {
       return report.setState(PeerReport.State.CHECKING).build();
     }

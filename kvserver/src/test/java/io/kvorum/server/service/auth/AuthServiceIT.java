@@ -123,13 +123,12 @@ class AuthServiceIT {
   @Test
   void passwordTooLongForBcrypt_added_isRejected() {
     assertThat(
-            Calls.failureOf(
-                () ->
-                    auth.userAdd(
-                        AuthUserAddRequest.newBuilder()
-                            .setName("bob")
-                            .setPassword("x".repeat(73))
-                            .build())))
+            Calls.failureOf(() ->
+                auth.userAdd(
+                    AuthUserAddRequest.newBuilder()
+                        .setName("bob")
+                        .setPassword("x".repeat(73))
+                        .build())))
         .extracting(Status::getCode, Status::getDescription)
         .containsExactly(Status.Code.UNKNOWN, "bcrypt: password length exceeds 72 bytes");
   }
@@ -140,15 +139,14 @@ class AuthServiceIT {
     enableAuth();
 
     assertThat(
-            Calls.failureOf(
-                    () ->
-                        fixture
-                            .as("alice", auth)
-                            .userAdd(
-                                AuthUserAddRequest.newBuilder()
-                                    .setName("bob")
-                                    .setPassword("secret")
-                                    .build()))
+            Calls.failureOf(() ->
+                    fixture
+                        .as("alice", auth)
+                        .userAdd(
+                            AuthUserAddRequest.newBuilder()
+                                .setName("bob")
+                                .setPassword("secret")
+                                .build()))
                 .getDescription())
         .isEqualTo("etcdserver: permission denied");
     assertThat(fixture.commands.proposed()).isEmpty();
@@ -196,13 +194,12 @@ class AuthServiceIT {
   void authenticate_usersChangeConcurrently_passwordIsRechecked() throws Exception {
     enableAuth();
     AtomicInteger attempts = new AtomicInteger();
-    fixture.commands.delegateTo(
-        callback ->
-            callback.onApplied(
-                attempts.incrementAndGet() < 3
-                    ? new ApplyResult.Rejected(new Rejection.Auth(AuthError.OLD_REVISION))
-                    : new ApplyResult.Applied(
-                        AuthenticateResponse.newBuilder().setToken(".9").build(), 3)));
+    fixture.commands.delegateTo(callback ->
+        callback.onApplied(
+            attempts.incrementAndGet() < 3
+                ? new ApplyResult.Rejected(new Rejection.Auth(AuthError.OLD_REVISION))
+                : new ApplyResult.Applied(
+                    AuthenticateResponse.newBuilder().setToken(".9").build(), 3)));
 
     assertThat(auth.authenticate(authenticateRequest("alice", "letmein")).getToken())
         .endsWith(".9");

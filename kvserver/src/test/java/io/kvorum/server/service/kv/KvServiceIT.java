@@ -297,10 +297,9 @@ class KvServiceIT {
     fixture.commands.reject(new Rejection.Compacted(new RevisionBounds(2, 2)));
 
     assertThat(
-            failure(
-                () ->
-                    kv.compact(
-                        CompactionRequest.newBuilder().setRevision(2).setPhysical(true).build())))
+            failure(() ->
+                kv.compact(
+                    CompactionRequest.newBuilder().setRevision(2).setPhysical(true).build())))
         .isEqualTo("OUT_OF_RANGE: etcdserver: mvcc: required revision has been compacted");
     assertThat(fixture.store.durableIndex()).isEqualTo(2);
   }

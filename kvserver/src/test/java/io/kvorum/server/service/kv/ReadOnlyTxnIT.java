@@ -92,13 +92,9 @@ class ReadOnlyTxnIT {
 
     assertThat(response.getResponses(0).getResponseRange().getCount()).isEqualTo(1);
     assertThat(
-            Calls.failureOf(
-                    () ->
-                        kv.txn(
-                            TxnRequest.newBuilder()
-                                .addSuccess(local)
-                                .addFailure(range("a"))
-                                .build()))
+            Calls.failureOf(() ->
+                    kv.txn(
+                        TxnRequest.newBuilder().addSuccess(local).addFailure(range("a")).build()))
                 .getDescription())
         .as("a linearizable range in the branch not taken counts")
         .isEqualTo("etcdserver: request timed out");

@@ -29,11 +29,10 @@ class SegmentedMessageTest {
     stream.sender.send(piece -> CompletableFuture.completedFuture(message.writeNextTo(piece)));
 
     await()
-        .until(
-            () -> {
-              System.gc();
-              return reference.refersTo(null);
-            });
+        .until(() -> {
+          System.gc();
+          return reference.refersTo(null);
+        });
     assertThat(stream.readMessages().getFirst().size()).isEqualTo(1 + 2 * Piece.MIN_BYTES);
   }
 }

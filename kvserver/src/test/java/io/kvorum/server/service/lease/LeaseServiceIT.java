@@ -100,18 +100,15 @@ class LeaseServiceIT {
   void grantWithTooLargeTtlOrUsedId_rejected_failsWithTheReason() {
     fixture.commands.reject(new Rejection.LeaseTtlTooLarge(9_000_000_001L));
     assertThat(
-            Calls.failureOf(
-                    () ->
-                        leases.leaseGrant(
-                            LeaseGrantRequest.newBuilder().setTTL(9_000_000_001L).build()))
+            Calls.failureOf(() ->
+                    leases.leaseGrant(
+                        LeaseGrantRequest.newBuilder().setTTL(9_000_000_001L).build()))
                 .getDescription())
         .isEqualTo("etcdserver: too large lease TTL");
     fixture.commands.reject(new Rejection.LeaseExists(new LeaseId(7)));
     assertThat(
-            Calls.failureOf(
-                    () ->
-                        leases.leaseGrant(
-                            LeaseGrantRequest.newBuilder().setID(7).setTTL(5).build()))
+            Calls.failureOf(() ->
+                    leases.leaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(5).build()))
                 .getDescription())
         .isEqualTo("etcdserver: lease already exists");
   }
@@ -207,10 +204,9 @@ class LeaseServiceIT {
   @Test
   void timeToLive_leaseAlive_hasRemainingTimeAndKeys() throws Exception {
     Future<LeaseTimeToLiveResponse> response =
-        Calls.start(
-            () ->
-                leases.leaseTimeToLive(
-                    LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build()));
+        Calls.start(() ->
+            leases.leaseTimeToLive(
+                LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build()));
     PendingRequest<TimeToLiveResult> pending = fixture.lessor.next();
 
     long revision = fixture.lease(7, "b", "a");
@@ -232,10 +228,9 @@ class LeaseServiceIT {
   @Test
   void timeToLive_leaseRevokedBeforeItsKeysAreRead_isAbsent() throws Exception {
     Future<LeaseTimeToLiveResponse> response =
-        Calls.start(
-            () ->
-                leases.leaseTimeToLive(
-                    LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build()));
+        Calls.start(() ->
+            leases.leaseTimeToLive(
+                LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build()));
 
     fixture.lessor.<TimeToLiveResult>next().respond(new TimeToLiveResult.Alive(41, 60));
 
@@ -266,12 +261,10 @@ class LeaseServiceIT {
   void timeToLive_authEnabledOnLeader_requiresAuthentication() throws Exception {
     fixture.applyBeforeReads = () -> fixture.apply(new AuthRecords()::store);
     Future<Status> response =
-        Calls.start(
-            () ->
-                Calls.failureOf(
-                    () ->
-                        leases.leaseTimeToLive(
-                            LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build())));
+        Calls.start(() ->
+            Calls.failureOf(() ->
+                leases.leaseTimeToLive(
+                    LeaseTimeToLiveRequest.newBuilder().setID(7).setKeys(true).build())));
 
     fixture.lessor.<TimeToLiveResult>next().respond(new TimeToLiveResult.Alive(41, 60));
 

@@ -281,10 +281,9 @@ class MaintenanceServiceIT {
     assertThat(local.getMembersList()).extracting(Member::getID).containsExactly(17L, -5L);
     assertThat(local.getHeader()).isEqualTo(fixture.headers.withoutRevision());
     assertThat(
-            Calls.failureOf(
-                    () ->
-                        cluster.memberList(
-                            MemberListRequest.newBuilder().setLinearizable(true).build()))
+            Calls.failureOf(() ->
+                    cluster.memberList(
+                        MemberListRequest.newBuilder().setLinearizable(true).build()))
                 .getDescription())
         .isEqualTo("etcdserver: request timed out");
   }

@@ -40,12 +40,11 @@ class LargeRevisionStreamingIT {
     member = new WatchTestMember(directory, Duration.ofMinutes(10));
     channel = member.connect();
     long _ =
-        member.write(
-            txn -> {
-              for (int key = 0; key < KEYS; key++) {
-                txn.put(bytes(name(key)), bytes(VALUE), 0);
-              }
-            });
+        member.write(txn -> {
+          for (int key = 0; key < KEYS; key++) {
+            txn.put(bytes(name(key)), bytes(VALUE), 0);
+          }
+        });
   }
 
   @AfterEach

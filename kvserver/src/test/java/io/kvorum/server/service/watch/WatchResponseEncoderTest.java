@@ -53,11 +53,10 @@ class WatchResponseEncoderTest {
       throws IOException {
     List<WatchResponse> responses = new ArrayList<>();
     FakeResponseStream stream = new FakeResponseStream(0);
-    stream.sender.send(
-        piece -> {
-          encoder.frames(new WatchMessage.Events(to, 42, events)).forEach(it -> it.addTo(piece));
-          return ResponseSource.LAST;
-        });
+    stream.sender.send(piece -> {
+      encoder.frames(new WatchMessage.Events(to, 42, events)).forEach(it -> it.addTo(piece));
+      return ResponseSource.LAST;
+    });
     for (ByteString bytes : stream.readMessages()) {
       WatchResponse response = WatchResponse.parseFrom(bytes);
       assertThat(response.toByteString()).isEqualTo(bytes);
@@ -126,11 +125,10 @@ class WatchResponseEncoderTest {
   void responseTooLargeForGrpc_sent_failsTheCallWithItsSize() {
     FakeResponseStream stream = new FakeResponseStream(0);
 
-    stream.sender.send(
-        piece -> {
-          WatchFrame.withoutEvents(ByteString.EMPTY).addHeadTo(piece, 1L << 31, 2_048);
-          return ResponseSource.LAST;
-        });
+    stream.sender.send(piece -> {
+      WatchFrame.withoutEvents(ByteString.EMPTY).addHeadTo(piece, 1L << 31, 2_048);
+      return ResponseSource.LAST;
+    });
 
     assertThat(stream.closedWith.orElseThrow().getDescription()).contains("(2147483648 vs.");
   }

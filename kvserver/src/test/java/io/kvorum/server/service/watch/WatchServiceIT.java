@@ -203,12 +203,11 @@ class WatchServiceIT {
   @Test
   void transaction_watchedLiveAndFromHistory_isOneOrderedResponse() throws InterruptedException {
     WatchTestClient live = openWatch(range("k", "l"));
-    member.write(
-        txn -> {
-          txn.put(ByteString.copyFromUtf8("k2"), ByteString.EMPTY, 0);
-          txn.put(ByteString.copyFromUtf8("k1"), ByteString.EMPTY, 0);
-          txn.deleteRange(KeyRange.single(ByteString.copyFromUtf8("k2")));
-        });
+    member.write(txn -> {
+      txn.put(ByteString.copyFromUtf8("k2"), ByteString.EMPTY, 0);
+      txn.put(ByteString.copyFromUtf8("k1"), ByteString.EMPTY, 0);
+      txn.deleteRange(KeyRange.single(ByteString.copyFromUtf8("k2")));
+    });
     WatchTestClient late = openWatch(range("k", "l").setStartRevision(2));
 
     assertThat(live.next().getEventsList())

@@ -113,14 +113,13 @@ class ClientPortLifecycleIT {
           new ListenUrl(
               ListenUrl.Scheme.HTTP, "127.0.0.1", usedPort, "http://127.0.0.1:" + usedPort);
 
-      assertThatThrownBy(
-              () ->
-                  ClientPort.open(
-                      TestPort.LIMITS,
-                      first.loops(),
-                      Optional.empty(),
-                      List.of(new ListenerSpec(url, ListenerSpec.GrpcServices.none(), OK)),
-                      _ -> {}))
+      assertThatThrownBy(() ->
+              ClientPort.open(
+                  TestPort.LIMITS,
+                  first.loops(),
+                  Optional.empty(),
+                  List.of(new ListenerSpec(url, ListenerSpec.GrpcServices.none(), OK)),
+                  _ -> {}))
           .isInstanceOf(IOException.class)
           .hasMessageContaining("cannot listen on " + url)
           .hasMessageContaining("Address already in use");
@@ -185,10 +184,8 @@ class ClientPortLifecycleIT {
     HttpExchange.Handler late =
         exchange ->
             Thread.ofVirtual()
-                .start(
-                    () ->
-                        exchange.send(
-                            SimpleHttpResponse.text(200, exchange.request().path() + ";")));
+                .start(() ->
+                    exchange.send(SimpleHttpResponse.text(200, exchange.request().path() + ";")));
     try (TestPort port = new TestPort(TestPort.LIMITS, late)) {
       String responses =
           port.exchange(
@@ -311,14 +308,13 @@ class ClientPortLifecycleIT {
     CompletableFuture<HttpExchange> requested = new CompletableFuture<>();
     TestPort port = new TestPort(TestPort.LIMITS, requested::complete);
     CompletableFuture<String> response =
-        CompletableFuture.supplyAsync(
-            () -> {
-              try {
-                return port.exchange(GET);
-              } catch (IOException e) {
-                throw new UncheckedIOException(e);
-              }
-            });
+        CompletableFuture.supplyAsync(() -> {
+          try {
+            return port.exchange(GET);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
     HttpExchange exchange = requested.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
 
     Thread closing = Thread.ofVirtual().start(port::close);

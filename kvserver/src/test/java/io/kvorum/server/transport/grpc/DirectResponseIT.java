@@ -49,10 +49,9 @@ class DirectResponseIT {
       if (frames.isEmpty()) {
         var _ = context.executor().schedule(() -> release(context), 100, TimeUnit.MILLISECONDS);
       }
-      frames.add(
-          () -> {
-            var _ = context.write(frame, promise);
-          });
+      frames.add(() -> {
+        var _ = context.write(frame, promise);
+      });
     }
 
     private void release(ChannelHandlerContext context) {

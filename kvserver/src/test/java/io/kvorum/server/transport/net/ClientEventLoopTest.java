@@ -20,26 +20,24 @@ class ClientEventLoopTest {
 
   @Test
   void backlogOfWriteResults_regularTaskArrives_runsFirst() throws Exception {
-    loop.execute(
-        () -> {
-          for (int i = 0; i < 1_000; i++) {
-            loop.writeQueue.execute(backlogDone::incrementAndGet);
-          }
-          loop.execute(() -> backlogDoneBefore.complete(backlogDone.get()));
-        });
+    loop.execute(() -> {
+      for (int i = 0; i < 1_000; i++) {
+        loop.writeQueue.execute(backlogDone::incrementAndGet);
+      }
+      loop.execute(() -> backlogDoneBefore.complete(backlogDone.get()));
+    });
 
     assertThat(backlogDoneBefore.get()).isLessThan(3);
   }
 
   @Test
   void backlogOfRegularTasks_keepAliveArrives_runsFirst() throws Exception {
-    loop.execute(
-        () -> {
-          for (int i = 0; i < 1_000; i++) {
-            loop.execute(backlogDone::incrementAndGet);
-          }
-          loop.livenessQueue.execute(() -> backlogDoneBefore.complete(backlogDone.get()));
-        });
+    loop.execute(() -> {
+      for (int i = 0; i < 1_000; i++) {
+        loop.execute(backlogDone::incrementAndGet);
+      }
+      loop.livenessQueue.execute(() -> backlogDoneBefore.complete(backlogDone.get()));
+    });
 
     assertThat(backlogDoneBefore.get()).isLessThan(3);
   }

@@ -37,12 +37,11 @@ public final class HttpEcho implements HttpExchange.Handler {
       case "/size" ->
           exchange
               .body()
-              .read(
-                  bytes -> {
-                    if (exchange.body().isComplete()) {
-                      exchange.send(SimpleHttpResponse.text(200, bytes.remaining() + " bytes;"));
-                    }
-                  });
+              .read(bytes -> {
+                if (exchange.body().isComplete()) {
+                  exchange.send(SimpleHttpResponse.text(200, bytes.remaining() + " bytes;"));
+                }
+              });
       case "/lines" -> echoLines(exchange);
       case "/flood" -> {
         exchange.begin(200, List.of());

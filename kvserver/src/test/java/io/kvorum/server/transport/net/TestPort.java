@@ -216,11 +216,10 @@ public final class TestPort implements AutoCloseable {
       if (request.getKey().equals(BLOCKING_KEY)) {
         putBlocked.countDown();
         Thread.ofVirtual()
-            .start(
-                () -> {
-                  awaitRelease();
-                  loop.execute(answering);
-                });
+            .start(() -> {
+              awaitRelease();
+              loop.execute(answering);
+            });
       } else {
         loop.execute(answering);
       }

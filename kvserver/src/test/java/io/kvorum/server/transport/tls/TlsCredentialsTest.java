@@ -96,9 +96,8 @@ class TlsCredentialsTest {
         TlsCredentials.of(TlsCredentials.read(config), config, List.of("h2"));
 
     for (X509Bundle client : revoked) {
-      assertThatThrownBy(
-              () ->
-                  credentials.trustManager().checkClientTrusted(client.getCertificatePath(), "EC"))
+      assertThatThrownBy(() ->
+              credentials.trustManager().checkClientTrusted(client.getCertificatePath(), "EC"))
           .hasMessageContaining("revoked");
     }
   }

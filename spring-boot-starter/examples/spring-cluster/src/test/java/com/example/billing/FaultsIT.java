@@ -130,19 +130,17 @@ class FaultsIT {
   private void work(List<Instance> running) {
     long statements = await(() -> client.countPrefix("statements/"));
     List<Instance> remaining = new ArrayList<>(running);
-    awaitTrue(
-        () -> {
-          var responses = new HashMap<Instance, CompletableFuture<HttpResponse<String>>>();
-          remaining.forEach(i -> responses.put(i, i.send("POST", "/invoices")));
-          remaining.removeIf(instance -> record(responses.get(instance)));
-          return remaining.isEmpty();
-        });
-    awaitTrue(
-        () -> {
-          var last = client.scanPrefix("statements/").reversed().limit(1).iterator().next();
-          return client.countPrefix("statements/") > statements
-              && running.stream().anyMatch(i -> last.value().endsWith(" " + i.name()));
-        });
+    awaitTrue(() -> {
+      var responses = new HashMap<Instance, CompletableFuture<HttpResponse<String>>>();
+      remaining.forEach(i -> responses.put(i, i.send("POST", "/invoices")));
+      remaining.removeIf(instance -> record(responses.get(instance)));
+      return remaining.isEmpty();
+    });
+    awaitTrue(() -> {
+      var last = client.scanPrefix("statements/").reversed().limit(1).iterator().next();
+      return client.countPrefix("statements/") > statements
+          && running.stream().anyMatch(i -> last.value().endsWith(" " + i.name()));
+    });
   }
 
   /// Requests an invoice, and freezes the instance after it has chosen the number and before it has
@@ -220,13 +218,12 @@ class FaultsIT {
 
   /// Returns the first of `count` adjacent free ports, below the range that the system assigns.
   private static int freePorts(int count) {
-    return await(
-        () -> {
-          int first = ThreadLocalRandom.current().nextInt(20_000, 30_000);
-          for (int port = first; port < first + count; port++) {
-            new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close();
-          }
-          return first;
-        });
+    return await(() -> {
+      int first = ThreadLocalRandom.current().nextInt(20_000, 30_000);
+      for (int port = first; port < first + count; port++) {
+        new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close();
+      }
+      return first;
+    });
   }
 }
