@@ -95,24 +95,24 @@
     <archunit.version>1.5.1</archunit.version>
     <awaitility.version>4.4.1</awaitility.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <d3-hierarchy.version>3.1.2</d3-hierarchy.version>
+    <d3-hierarchy.version>3.1.3</d3-hierarchy.version>
     <docker-java.version>3.7.1</docker-java.version>
     <error-prone.version>2.54.0</error-prone.version>
     <error-prone-annotations.version>2.54.0</error-prone-annotations.version>
-    <google-java-format.version>1.37.0</google-java-format.version>
+    <google-java-format.version>2.0.0</google-java-format.version>
     <grpc.version>1.86.0</grpc.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <htm.version>3.1.1</htm.version>
     <jackson.version>2.23.1</jackson.version>
     <jackson-annotations.version>2.23</jackson-annotations.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
-    <aws-sdk.version>2.61.7</aws-sdk.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
     <jagged.version>1.0.0</jagged.version>
     <zstd-jni.version>1.6.0-3</zstd-jni.version>
     <jetcd.version>0.8.7</jetcd.version>
     <jimfs.version>1.3.2</jimfs.version>
     <jjwt.version>0.13.0</jjwt.version>
-    <jsdiff.version>5.1.0</jsdiff.version>
+    <jsdiff.version>8.0.4</jsdiff.version>
     <jspecify.version>1.0.1</jspecify.version>
     <junit.version>6.1.3</junit.version>
     <logback.version>1.6.10</logback.version>
@@ -137,25 +137,24 @@
     <testcontainers.version>2.0.5</testcontainers.version>
     <uplot.version>1.6.30</uplot.version>
 
-    <!-- The newest plugins that run on Maven 3.8. -->
     <dependency-plugin.version>3.11.0</dependency-plugin.version>
-    <exec-plugin.version>3.6.4</exec-plugin.version>
-    <protobuf-plugin.version>3.10.3</protobuf-plugin.version>
+    <exec-plugin.version>3.8.1</exec-plugin.version>
+    <protobuf-plugin.version>5.1.14</protobuf-plugin.version>
     <compiler-plugin.version>3.16.0</compiler-plugin.version>
-    <surefire.version>3.6.1</surefire.version>
+    <surefire.version>3.7.0</surefire.version>
     <toolchains-plugin.version>3.3.0</toolchains-plugin.version>
     <shade-plugin.version>3.6.2</shade-plugin.version>
     <jacoco.version>0.8.16</jacoco.version>
-    <japicmp-plugin.version>0.27.0</japicmp-plugin.version>
+    <japicmp-plugin.version>1.1.0</japicmp-plugin.version>
     <jar-plugin.version>3.5.1</jar-plugin.version>
     <resources-plugin.version>3.5.0</resources-plugin.version>
     <clean-plugin.version>3.5.0</clean-plugin.version>
     <install-plugin.version>3.2.0</install-plugin.version>
-    <invoker-plugin.version>3.10.1</invoker-plugin.version>
+    <invoker-plugin.version>3.11.0</invoker-plugin.version>
     <deploy-plugin.version>3.2.0</deploy-plugin.version>
-    <flatten-plugin.version>1.8.0</flatten-plugin.version>
+    <flatten-plugin.version>1.10.2</flatten-plugin.version>
     <moditect-plugin.version>1.3.0.Final</moditect-plugin.version>
-    <source-plugin.version>3.4.0</source-plugin.version>
+    <source-plugin.version>3.5.0</source-plugin.version>
     <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
     <cyclonedx-plugin.version>2.9.3</cyclonedx-plugin.version>
     <enforcer-plugin.version>3.7.0</enforcer-plugin.version>
@@ -595,7 +594,7 @@
           <artifactId>protobuf-maven-plugin</artifactId>
           <version>${protobuf-plugin.version}</version>
           <configuration>
-            <protocVersion>${protobuf.version}</protocVersion>
+            <protoc>${protobuf.version}</protoc>
             <sourceDirectories>
               <sourceDirectory>${project.basedir}/src/main/proto</sourceDirectory>
             </sourceDirectories>
@@ -613,6 +612,27 @@
       </plugins>
     </pluginManagement>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>${enforcer-plugin.version}</version>
+        <inherited>false</inherited>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireMavenVersion>
+                  <version>3.10</version>
+                  <message>The build needs Maven 3.10 or later. Run ./mvnw instead of mvn, which downloads it.</message>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-failsafe-plugin</artifactId>

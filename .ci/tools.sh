@@ -28,11 +28,17 @@ install_from_conda() {
 
 install_gate_tools() {
   # Unlike the package gcc, build-essential includes the C library's headers.
-  install_packages mvn:maven shellcheck:shellcheck unzip:unzip curl:curl openssl:openssl gcc:build-essential patch:patch ip:iproute2 \
+  install_packages shellcheck:shellcheck unzip:unzip curl:curl openssl:openssl gcc:build-essential patch:patch ip:iproute2 \
     dnsmasq:dnsmasq-base go:golang etcd:etcd-server systemd-analyze:systemd chromium:chromium
-  # Debian's Node.js can be too old for the console's tools.
-  if ! node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)' 2>/dev/null || ! command -v npm >/dev/null; then
-    install_from_conda node nodejs=22
+  # Debian's Maven and Node.js are too old. Its Go downloads the release that each go.mod names.
+  if ! (. .mvn/launcher.sh && jdk=$(jdk_home 25) && has_maven); then
+    mkdir -p target/maven
+    printf '#!/bin/sh\nexec "%s/mvnw" "$@"\n' "$PWD" >target/maven/mvn
+    chmod +x target/maven/mvn
+    export PATH="$PWD/target/maven:$PATH"
+  fi
+  if ! node -e 'process.exit(parseInt(process.versions.node) < 26 ? 1 : 0)' 2>/dev/null || ! command -v npm >/dev/null; then
+    install_from_conda node nodejs=26
     export PATH="$PWD/target/node/bin:$PATH"
   fi
   e2e/etcd/build
@@ -44,7 +50,7 @@ install_full_tools() {
   install_packages docker:docker-cli # a separate package only since Debian 13
   local program
   for program in google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12 google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.2 \
-    github.com/fullstorydev/grpcurl/cmd/grpcurl@v1.9.3; do
+    github.com/fullstorydev/grpcurl/cmd/grpcurl@v1.9.4; do
     GOBIN=$PWD/target/gobin go install "$program"
   done
   # The system's Python may be externally managed (PEP 668), so missing modules go into a virtual environment.

@@ -37,9 +37,12 @@ find_jdk() {
   fail "install one (Debian/Ubuntu: a package such as temurin-$JAVA_FEATURE-jdk or openjdk-$JAVA_FEATURE-jdk-headless), or point KVORUM_JAVA_HOME at it"
 }
 
-# Runs Maven on the JDK in $jdk. If Maven is not installed, the wrapper downloads it on the first run.
+# Whether Maven 3.10 or later is installed.
+has_maven() { JAVA_HOME=$jdk mvn -B --version 2>/dev/null | grep -qE '^Apache Maven (3\.[1-9][0-9]|[4-9])'; }
+
+# Runs Maven on the JDK in $jdk. If Maven is missing or too old, the wrapper downloads it on the first run.
 maven() {
-  if command -v mvn >/dev/null 2>&1; then
+  if has_maven; then
     JAVA_HOME=$jdk mvn "$@"
   else
     JAVA_HOME=$jdk PATH=$PATH:$root/.mvn/fallback "$root/mvnw" "$@"

@@ -58,10 +58,10 @@ jobs:
           cache: false
       - uses: actions/setup-python@v6
         with:
-          python-version: "3.13"
+          python-version-file: .python-version
       - uses: actions/setup-node@v6
         with:
-          node-version: 22
+          node-version: 26
       # .ci/tools.sh installs some programs from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
         with:

@@ -62,10 +62,11 @@
                   <groupId>org.webjars.npm</groupId>
                   <artifactId>diff</artifactId>
                   <version>${jsdiff.version}</version>
-                  <includes>**/lib/index.mjs</includes>
+                  <includes>**/libesm/diff/array.js,**/libesm/diff/base.js</includes>
                   <fileMappers>
-                    <fileMapper implementation="org.codehaus.plexus.components.io.filemappers.MergeFileMapper">
-                      <targetName>diff.js</targetName>
+                    <fileMapper implementation="org.codehaus.plexus.components.io.filemappers.RegExpFileMapper">
+                      <pattern>^.*/libesm/diff/</pattern>
+                      <replacement>diff/</replacement>
                     </fileMapper>
                   </fileMappers>
                 </artifactItem>

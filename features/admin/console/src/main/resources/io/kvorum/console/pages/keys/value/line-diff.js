@@ -1,4 +1,4 @@
-import { diffArrays } from "../../../vendor/diff.js";
+import { diffArrays } from "../../../vendor/diff/array.js";
 
 /** Myers' algorithm takes time proportional to the product of these two. */
 const MAX_COMPARED_LINES = 40_000;
