@@ -32,10 +32,10 @@ final class CallsReport {
   void write(Path file, String heading, double syncMillis) throws IOException {
     List<Double> speeds = results.stream().map(Result::speed).filter(Double::isFinite).toList();
     String summary =
-        "%d rows have a baseline. Their median speed is %s times its, and %d are below %s. A sync of this disk takes %s ms."
+        "%d rows have a baseline. Their median speed is %s, and %d are below %s. A sync of this disk takes %s ms."
             .formatted(
                 speeds.size(),
-                speeds.isEmpty() ? "not" : Figures.format(Median.of(speeds)),
+                speeds.isEmpty() ? "undefined" : Figures.format(Median.of(speeds)),
                 speeds.stream().filter(speed -> speed < MIN_SPEED).count(),
                 MIN_SPEED,
                 Figures.format(syncMillis));

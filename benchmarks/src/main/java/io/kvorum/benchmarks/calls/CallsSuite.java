@@ -37,6 +37,7 @@ public record CallsSuite(long seed, double scale, int rounds, Pattern nameFilter
   ///
   /// @param heading begins the results file
   public boolean run(Path results, String heading) throws IOException, InterruptedException {
+    System.out.println(heading); // has the seed, for a run that fails
     System.setProperty("http.maxConnections", "64"); // that the gateway's client keeps alive
     Path directory = Files.createTempDirectory("compare");
     CertificateFiles certificates =
