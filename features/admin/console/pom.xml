@@ -74,11 +74,10 @@
                   <groupId>org.webjars.npm</groupId>
                   <artifactId>d3-hierarchy</artifactId>
                   <version>${d3-hierarchy.version}</version>
-                  <includes>**/src/**/*.js</includes>
+                  <includes>**/dist/d3-hierarchy.mjs</includes>
                   <fileMappers>
-                    <fileMapper implementation="org.codehaus.plexus.components.io.filemappers.RegExpFileMapper">
-                      <pattern>^.*/src/</pattern>
-                      <replacement>d3-hierarchy/</replacement>
+                    <fileMapper implementation="org.codehaus.plexus.components.io.filemappers.MergeFileMapper">
+                      <targetName>d3-hierarchy.js</targetName>
                     </fileMapper>
                   </fileMappers>
                 </artifactItem>

@@ -1,5 +1,5 @@
 import { abbreviateKey } from "../../lib/bytes.js";
-import { hierarchy, treemap, treemapSquarify } from "../../vendor/d3-hierarchy/index.js";
+import { hierarchy, treemap, treemapSquarify } from "../../vendor/d3-hierarchy.js";
 import { html, useLayoutEffect, useRef, useState } from "../../vendor/preact.js";
 import { partHref, PartName } from "./part.js";
 import { formatUsage } from "./usage.js";
