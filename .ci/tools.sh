@@ -15,7 +15,7 @@ install_packages() {
   # Debian starts these services on installation, but the tests need their ports.
   for package in "${packages[@]}"; do
     case $package in
-      etcd-server | prometheus) systemctl disable --now "${package%-server}" >/dev/null 2>&1 || true ;;
+      etcd-server | prometheus | nginx-light) systemctl disable --now "${package%-*}" >/dev/null 2>&1 || true ;;
     esac
   done
 }
@@ -47,6 +47,7 @@ install_gate_tools() {
 install_full_tools() {
   install_gate_tools
   install_packages dockerd:docker.io docker-compose:docker-compose mmdebstrap:mmdebstrap promtool:prometheus mkfs.ext4:e2fsprogs
+  install_packages nginx:nginx-light
   install_packages docker:docker-cli # a separate package only since Debian 13
   local program
   for program in google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12 google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.2 \
