@@ -1013,6 +1013,8 @@
                     <ignored>io.netty:netty-pkitesting</ignored>
                     <!-- Loaded at run time by the credential chain for S3. -->
                     <ignored>software.amazon.awssdk:sts</ignored>
+                    <ignored>software.amazon.awssdk:sso</ignored>
+                    <ignored>software.amazon.awssdk:ssooidc</ignored>
                   </ignoredUnusedDeclaredDependencies>
                 </configuration>
               </execution>

@@ -83,6 +83,7 @@ public final class CommandMain {
   /// commands take to run.
   public static void configureJvm() {
     DnsCache.disable();
+    AwsProperties.apply();
     System.setProperty("slf4j.provider", "org.slf4j.helpers.NOP_FallbackServiceProvider");
     System.setProperty("slf4j.internal.verbosity", "ERROR");
     System.setProperty("io.netty.jfr.enabled", "false");

@@ -1,5 +1,6 @@
 package io.kvorum.cli.server;
 
+import io.kvorum.cli.command.AwsProperties;
 import io.kvorum.cli.command.DnsCache;
 import io.kvorum.cli.config.CommandLine;
 import io.kvorum.cli.config.Notice;
@@ -39,6 +40,7 @@ public final class ServerCommand {
   /// Returns once the member is serving clients. Exits the process if it cannot start.
   static void start(String[] args, Map<String, String> environment) {
     DnsCache.disable();
+    AwsProperties.apply();
     switch (ServerFlags.parse(List.of(args), environment, ServerFlags::defaultHost)) {
       case CommandLine.Print(var out, var err, var status) -> {
         System.out.print(out);

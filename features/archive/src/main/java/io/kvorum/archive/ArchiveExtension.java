@@ -100,6 +100,7 @@ final class ArchiveExtension implements MemberExtension {
     status.ifPresent(it ->
         backups
             .setArchiveAgeMillis(it.ageMillis())
+            .setVersioned(archiver.config().store().keepsVersions())
             .setRestorable(it.isRestorable())
             .setArchivedRevision(it.revision())
             .setTimeline(copyOf(archiver) + it.timeline()));

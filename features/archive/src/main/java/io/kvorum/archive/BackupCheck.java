@@ -69,6 +69,12 @@ final class BackupCheck {
                     Severity.WARNING,
                     "No member that responds writes the archive.",
                     "Only the leader writes to a bucket, so check that there is one, and that it has --archive."));
+    if (archiving.stream().anyMatch(report -> report.getBackups().getVersioned())) {
+      findings.add(
+          Severity.INFO,
+          "The archive's bucket has versioning, so pruned objects remain in it, with their cost and their secrets, until a lifecycle rule removes them.",
+          "Unless it has one, add a rule for the archive's prefix with NoncurrentVersionExpiration and ExpiredObjectDeleteMarker.");
+    }
     if (settings.hasArchive() && !settings.hasRecipients()) {
       findings.add(
           Severity.INFO,

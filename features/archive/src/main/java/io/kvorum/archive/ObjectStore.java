@@ -76,6 +76,11 @@ public interface ObjectStore {
   /// Does nothing if there is no such object.
   void delete(String name) throws IOException;
 
+  /// Returns whether the latest [#put] has shown that deleted objects remain as earlier versions.
+  default boolean keepsVersions() {
+    return false;
+  }
+
   /// Returns the root directory if the store is in the file system, or empty if it is a bucket.
   default Optional<Path> directory() {
     return Optional.empty();

@@ -332,6 +332,13 @@ class DiagnosisTest {
   }
 
   @Test
+  void versionedBucket_diagnosed_namesTheLifecycleRule() {
+    change(2, archive(500, 1000, "versioned: true"));
+
+    assertOnlyProblem(INFO, "backup", "has versioning", "NoncurrentVersionExpiration");
+  }
+
+  @Test
   void archiveWithoutRecipients_diagnosed_isANote() {
     change(2, archive(500, 1000, ""));
     members.keySet().forEach(id -> publish(id, "archive", "s3://b", "archive-recipients", ""));

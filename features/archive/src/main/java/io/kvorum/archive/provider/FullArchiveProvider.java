@@ -31,7 +31,10 @@ public final class FullArchiveProvider implements ArchiveProvider {
       throw new IllegalArgumentException(
           "the URL must have the form s3://bucket/prefix; credentials and the endpoint come from the AWS environment variables");
     }
-    return new S3Store(url.group(1), (url.group(2) + "/").substring(1));
+    return new S3Store(
+        url.group(1),
+        (url.group(2) + "/").substring(1),
+        new S3Clients(System.getenv(), S3Store.SOCKET_TIMEOUT));
   }
 
   @Override

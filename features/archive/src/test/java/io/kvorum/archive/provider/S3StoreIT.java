@@ -1,16 +1,15 @@
 package io.kvorum.archive.provider;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
+import static io.kvorum.archive.provider.MockS3.listing;
+import static io.kvorum.archive.provider.MockS3.object;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import com.sun.net.httpserver.HttpServer;
 import io.kvorum.archive.ObjectStore;
+import io.kvorum.common.ErrorMessages;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -20,26 +19,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Runs the S3 client against a server whose responses would exhaust the heap. `BucketArchiveIT`
 /// runs it against a real one.
 class S3StoreIT {
-  private final HttpServer server =
-      HttpServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
-  private final Map<String, String> properties =
-      Map.of(
-          "aws.endpointUrl", "http://127.0.0.1:" + server.getAddress().getPort(),
-          "aws.region", "us-east-1",
-          "aws.accessKeyId", "id",
-          "aws.secretAccessKey", "secret",
-          "aws.maxAttempts", "1");
-  private final S3Store store = new S3Store("bucket", "archive/");
+  private final MockS3 s3 = new MockS3();
+  private final S3Store store = s3.newStore();
 
-  S3StoreIT() throws IOException {
-    properties.forEach(System::setProperty);
-    server.start();
-  }
+  S3StoreIT() throws IOException {}
 
   @AfterEach
   void stop() {
-    server.stop(0);
-    properties.keySet().forEach(System::clearProperty);
+    s3.close();
   }
 
   @Test
@@ -86,7 +73,7 @@ class S3StoreIT {
     assertThatIOException()
         .isThrownBy(
             isDirectory ? () -> store.scanDirectories(name -> true) : () -> store.list("", "", 1))
-        .withMessageContaining("impossible name");
+        .satisfies(e -> assertThat(ErrorMessages.of(e)).contains("impossible name"));
   }
 
   @Test
@@ -99,23 +86,7 @@ class S3StoreIT {
     }
   }
 
-  private static String listing(String contents) {
-    return "<ListBucketResult><EncodingType>url</EncodingType>" + contents + "</ListBucketResult>";
-  }
-
-  private static String object(String key) {
-    return "<Contents><Key>" + key + "</Key><Size>1</Size></Contents>";
-  }
-
-  private void respondWith(int status, String text) {
-    byte[] body = text.getBytes(UTF_8);
-    server.createContext(
-        "/",
-        exchange -> {
-          try (exchange) {
-            exchange.sendResponseHeaders(status, body.length);
-            exchange.getResponseBody().write(body);
-          }
-        });
+  private void respondWith(int status, String body) {
+    s3.respond(_ -> new MockS3.Response(status, Map.of(), body));
   }
 }

@@ -1,0 +1,216 @@
+package io.kvorum.archive.provider;
+
+import static io.kvorum.archive.provider.MockS3.listing;
+import static io.kvorum.archive.provider.MockS3.object;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import io.kvorum.archive.ObjectStore.Item;
+import io.kvorum.archive.provider.MockS3.Request;
+import io.kvorum.archive.provider.MockS3.Response;
+import io.kvorum.common.ErrorMessages;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/// Runs the S3 client against the behaviors that real services document.
+class S3ServicesIT {
+  private static final String COMPLETED =
+      "<CompleteMultipartUploadResult><ETag>e</ETag></CompleteMultipartUploadResult>";
+
+  private final MockS3 s3 = new MockS3();
+  @TempDir private Path directory;
+
+  S3ServicesIT() throws IOException {}
+
+  @AfterEach
+  void stop() {
+    s3.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3sL4kqtJlcpXroDTDmJ, true", "null, false", "'', false"})
+  void put_withAVersionId_showsThatTheBucketKeepsVersions(String id, boolean expected)
+      throws IOException {
+    s3.respond(_ -> Response.ok("").withHeader(id.isEmpty() ? "x-other" : "x-amz-version-id", id));
+    S3Store store = s3.newStore();
+
+    store.put("name", file(1));
+
+    assertThat(store.keepsVersions()).isEqualTo(expected);
+  }
+
+  @Test
+  void bucketInAnotherRegion_isFollowedThere() throws IOException {
+    s3.respond(request ->
+        isSignedFor("eu-west-1", request)
+            ? Response.ok(listing(object("archive/a")))
+            : Response.error(301, "PermanentRedirect", "")
+                .withHeader("x-amz-bucket-region", "eu-west-1"));
+
+    assertThat(s3.newStore().list("", "", 10)).map(Item::name).containsExactly("a");
+  }
+
+  @Test
+  void onlyTheDefaultRegionIsSet_requestsAreSignedForIt() throws IOException {
+    System.clearProperty("aws.region");
+    s3.environment.put("AWS_DEFAULT_REGION", "eu-west-1");
+
+    assertThat(s3.newStore().list("", "", 10)).isEmpty();
+
+    assertThat(s3.requests).singleElement().matches(request -> isSignedFor("eu-west-1", request));
+  }
+
+  @Test
+  void regionNotFoundAtFirst_aRequestFails_isLookedUpAgain() throws IOException {
+    System.clearProperty("aws.region");
+    s3.respond(request ->
+        isSignedFor("us-gov-west-1", request)
+            ? Response.ok(listing(""))
+            : Response.error(403, "InvalidAccessKeyId", ""));
+    S3Store store = s3.newStore();
+    assertThatIOException().isThrownBy(() -> store.list("", "", 10));
+
+    s3.set("aws.region", "us-gov-west-1");
+
+    assertThat(store.list("", "", 10)).isEmpty();
+  }
+
+  @Test
+  void stsDeniesAWebIdentity_theErrorHasItsReason() throws IOException {
+    System.clearProperty("aws.accessKeyId");
+    s3.set("aws.roleArn", "arn:aws:iam::123456789012:role/archiver");
+    s3.set("aws.webIdentityTokenFile", Files.writeString(directory.resolve("jwt"), "t").toString());
+    String denial = Response.error(403, "AccessDenied", "Not authorized to assume it").body();
+    s3.respond(
+        _ -> Response.error(403, "", "").withBody("<ErrorResponse>" + denial + "</ErrorResponse>"));
+
+    assertThatIOException()
+        .isThrownBy(() -> s3.newStore().list("", "", 10))
+        .withMessageContainingAll("ListObjectsV2", "no credentials", "Not authorized to assume it");
+  }
+
+  @Test
+  void ssoProfile_withoutALogin_theErrorSaysToLogIn() throws IOException {
+    System.clearProperty("aws.accessKeyId");
+    String config =
+        """
+        [default]
+        sso_session = work
+        sso_account_id = 123456789012
+        sso_role_name = archiver
+        [sso-session work]
+        sso_region = us-east-1
+        sso_start_url = https://sso.invalid/start
+        """;
+    s3.set("aws.configFile", Files.writeString(directory.resolve("config"), config).toString());
+
+    assertThatIOException()
+        .isThrownBy(() -> s3.newStore().list("", "", 10))
+        .withMessageContaining("run aws sso login");
+  }
+
+  @Test
+  void completingAnUpload_takesLongerThanTheSocketTimeout_succeeds() throws IOException {
+    Duration timeout = Duration.ofSeconds(2);
+    respondToUploads(_ ->
+        new CompletableFuture<Response>()
+            .completeOnTimeout(
+                Response.ok(COMPLETED), timeout.toMillis() * 5 / 4, TimeUnit.MILLISECONDS)
+            .join());
+    Path base = file(17 << 20);
+
+    assertThatCode(() -> s3.newStore(timeout).put("base", base)).doesNotThrowAnyException();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "Access Denied, 'with SSE-KMS, this needs the permission kms:Decrypt'",
+    "User: ID is not authorized to perform: kms:GenerateDataKey on it, permission kms:GenerateDataKey"
+  })
+  void multipartUploadIsDenied_theErrorNamesThePermission(String message, String hint)
+      throws IOException {
+    respondToUploads(_ -> Response.error(403, "AccessDenied", message + " TOKEN"));
+    Path base = file(17 << 20);
+
+    assertThatIOException()
+        .isThrownBy(() -> s3.newStore().put("base", base))
+        .withMessageContainingAll("CompleteMultipartUpload", "403 AccessDenied", hint)
+        .satisfies(e -> assertThat(ErrorMessages.of(e)).doesNotContain("TOKEN"));
+  }
+
+  @Test
+  void listingOfSeveralPages_sendsStartAfterOnlyForTheFirst() throws IOException {
+    String more = "<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>";
+    s3.respond(request -> {
+      if (!request.query().contains("continuation-token=t")) {
+        return Response.ok(listing(object("archive/b") + more));
+      }
+      return request.query().contains("start-after")
+          ? Response.error(400, "InvalidArgument", "")
+          : Response.ok(listing(object("archive/c") + object("archive/d") + more));
+    });
+
+    assertThat(s3.newStore().list("", "a", 2)).map(Item::name).containsExactly("b", "c");
+    assertThat(s3.requests.getFirst().query()).contains("start-after=archive/a");
+  }
+
+  @Test
+  void delete_notFound_failsOnlyIfTheBucketIsMissing() throws IOException {
+    S3Store store = s3.newStore();
+    s3.respond(_ -> Response.error(404, "NoSuchKey", ""));
+    store.delete("name");
+
+    s3.respond(_ -> Response.error(404, "NoSuchBucket", ""));
+
+    assertThatIOException()
+        .isThrownBy(() -> store.delete("name"))
+        .withMessage("DeleteObject on s3://bucket/archive/ failed with 404 NoSuchBucket");
+  }
+
+  /// The mock is the proxy, so that the host needs no address.
+  @ParameterizedTest
+  @CsvSource({"'', http://s3.invalid/bucket", "false, http://bucket.s3.invalid"})
+  void customEndpoint_hasPathStyleUnlessThatIsTurnedOff(String setting, String url)
+      throws IOException {
+    s3.set("aws.endpointUrl", "http://s3.invalid");
+    s3.environment.put("AWS_S3_FORCE_PATH_STYLE", setting);
+    s3.environment.put("http_proxy", "ann:pass@127.0.0.1:" + s3.port());
+
+    s3.newStore().put("name", file(1));
+
+    assertThat(s3.requests.getFirst().uri()).hasToString(url + "/archive/name");
+    assertThat(s3.requests.getFirst().header("Proxy-Authorization"))
+        .isEqualTo("Basic YW5uOnBhc3M=");
+  }
+
+  private void respondToUploads(Function<Request, Response> completion) {
+    s3.respond(request -> {
+      if (request.query().equals("uploads")) {
+        return Response.ok(
+            "<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>");
+      }
+      return request.method().equals("POST")
+          ? completion.apply(request)
+          : Response.ok("").withHeader("ETag", "e");
+    });
+  }
+
+  private static boolean isSignedFor(String region, Request request) {
+    return request.header("Authorization").contains("/" + region + "/s3/");
+  }
+
+  private Path file(int bytes) throws IOException {
+    return Files.write(directory.resolve("file"), new byte[bytes]);
+  }
+}
