@@ -9,6 +9,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -78,12 +79,14 @@ func (i installed) Get(_ context.Context, name string, _ metav1.GetOptions, _ ..
 
 // render returns the objects that Helm would send to Kubernetes for the release "blue" in the namespace "prod".
 // For an upgrade, before is the installed StatefulSet.
-func render(t *testing.T, before *appsv1.StatefulSet, set values) (objects, error) {
+func render(t *testing.T, before *appsv1.StatefulSet, set values, extraAPIs ...string) (objects, error) {
 	t.Helper()
 	chart, err := loader.Load("../kvorum")
 	check(t, err)
 	release := chartutil.ReleaseOptions{Name: "blue", Namespace: "prod", IsInstall: before == nil, IsUpgrade: before != nil}
-	all, err := chartutil.ToRenderValues(chart, set, release, nil)
+	cluster := chartutil.DefaultCapabilities.Copy()
+	cluster.APIVersions = slices.Concat(cluster.APIVersions, extraAPIs)
+	all, err := chartutil.ToRenderValues(chart, set, release, cluster)
 	check(t, err)
 	var files map[string]string
 	if before == nil {
@@ -228,8 +231,44 @@ func TestBucketReplacesTheDisk(t *testing.T) {
 	same(t, "number of mounts", len(pod.Containers[0].VolumeMounts), 1)
 	same(t, "credentials", pod.Containers[0].EnvFrom[0].SecretRef.Name, "aws")
 	same(t, "service account", pod.ServiceAccountName, "archiver")
-	if removal.ServiceAccountName != "" || removal.Containers[0].EnvFrom != nil {
-		t.Error("the removal has access to the bucket")
+	if removal.Containers[0].EnvFrom != nil {
+		t.Error("the removal has the keys to the bucket")
+	}
+}
+
+func TestManagedCluster(t *testing.T) {
+	found := mustRender(t, values{
+		"serviceAccountName": "archiver", "imagePullSecrets": []any{values{"name": "registry"}}, "priorityClassName": "high",
+		"nodeSelector": values{"pool": "stateful"}, "tolerations": []any{values{"key": "dedicated", "operator": "Exists"}},
+	})
+
+	for _, pod := range []corev1.PodSpec{found.set.Spec.Template.Spec, found.removal.Spec.Template.Spec} {
+		same(t, "service account", pod.ServiceAccountName, "archiver")
+		same(t, "pull secrets", pod.ImagePullSecrets, []corev1.LocalObjectReference{{Name: "registry"}})
+		same(t, "priority class", pod.PriorityClassName, "high")
+		same(t, "node selector", pod.NodeSelector, map[string]string{"pool": "stateful"})
+		same(t, "tolerations", pod.Tolerations, []corev1.Toleration{{Key: "dedicated", Operator: "Exists"}})
+	}
+}
+
+func TestMembersAreSpreadOverZones(t *testing.T) {
+	for required, action := range map[bool]corev1.UnsatisfiableConstraintAction{false: corev1.ScheduleAnyway, true: corev1.DoNotSchedule} {
+		pod := mustRender(t, values{"requireZones": required}).set.Spec.Template
+
+		same(t, "constraints", pod.Spec.TopologySpreadConstraints, []corev1.TopologySpreadConstraint{{
+			MaxSkew: 1, TopologyKey: corev1.LabelTopologyZone, WhenUnsatisfiable: action, LabelSelector: &metav1.LabelSelector{MatchLabels: pod.Labels},
+		}})
+	}
+}
+
+func TestOpenShiftAssignsTheIDs(t *testing.T) {
+	found, err := render(t, nil, values{}, "security.openshift.io/v1")
+	check(t, err)
+
+	for _, pod := range []corev1.PodSpec{found.set.Spec.Template.Spec, found.removal.Spec.Template.Spec} {
+		security := pod.SecurityContext
+		same(t, "IDs", []*int64{security.RunAsUser, security.RunAsGroup, security.FSGroup}, make([]*int64, 3))
+		same(t, "non-root", *security.RunAsNonRoot, true)
 	}
 }
 

@@ -63,7 +63,8 @@ func TestPointAppliesOnlyToArchives(t *testing.T) {
 		{"s3://bucket", values{"point": "4710+2"}, " --to-revision=4710+2"},
 		{"s3://bucket", values{"point": 2000004710.0}, " --to-revision=2000004710"},
 		{"s3://bucket", values{"point": "2026-03-01T14:05:00+01:00"}, " --to-time=2026-03-01T14:05:00+01:00"},
-		{directory, values{"point": "7", "incarnation": "blue-kvorum-1/00ab00ab00ab00ab.2"}, " --to-revision=7 --incarnation=blue-kvorum-1/00ab00ab00ab00ab.2"},
+		{directory, values{"point": "7", "incarnation": "blue-kvorum-1/00ab00ab00ab00ab.2-5e1f03bc"}, " --to-revision=7 --incarnation=blue-kvorum-1/00ab00ab00ab00ab.2-5e1f03bc"},
+		{directory, values{"incarnation": "00ab00ab00ab00ab~2"}, " --incarnation=00ab00ab00ab00ab~2"},
 		{file, values{"point": 7, "incarnation": "00ab00ab00ab00ab", "identitySecret": "key"}, ""},
 	} {
 		container := mustRender(t, recoveryWith(example.source, example.more)).set.Spec.Template.Spec.InitContainers[0]

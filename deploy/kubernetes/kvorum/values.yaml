@@ -7,6 +7,16 @@ initialMembers: 3
 
 image: kvorum:0.1.0
 
+# These go into the pods of the members and of the Job that runs after an upgrade, as the fields with the same names.
+imagePullSecrets: []
+priorityClassName: ""
+nodeSelector: {}
+tolerations: []
+
+# The members are spread evenly over the zones if possible. With true, a member stays pending rather than unbalance them, and needs
+# a node with a zone label.
+requireZones: false
+
 # Resources per member. The JVM heap gets a quarter of the memory. Half a core covers a restart at 200 requests per second.
 resources:
   requests:
@@ -39,7 +49,7 @@ archive:
   baseInterval: 4h
   keep: 6
 
-# An existing service account for the members, for example one that has access to the archive's bucket.
+# An existing service account for all pods, for example one that has access to the archive's bucket.
 serviceAccountName: ""
 
 # Rebuilds the cluster from one pod, after quorum loss or from a backup. Follow docs/operate/kubernetes.md.

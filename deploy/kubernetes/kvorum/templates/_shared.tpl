@@ -101,11 +101,19 @@ volumes:
 {{- define "kvorum.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
+{{- range $field := list "serviceAccountName" "imagePullSecrets" "priorityClassName" "nodeSelector" "tolerations" }}
+{{- with get $.Values $field }}
+{{ $field }}: {{ toJson . }}
+{{- end }}
+{{- end }}
 securityContext:
   runAsNonRoot: true
+  {{- /* OpenShift assigns these IDs from the namespace's range, and rejects others. */}}
+  {{- if not (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}
   runAsUser: 2379
   runAsGroup: 2379
   fsGroup: 2379
+  {{- end }}
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile:
     type: RuntimeDefault

@@ -37,10 +37,13 @@ spec:
       labels: {{- include "kvorum.labels" . | nindent 8 }}
     spec:
       {{- include "kvorum.pod" . | nindent 6 }}
-      {{- with .Values.serviceAccountName }}
-      serviceAccountName: {{ . }}
-      {{- end }}
       terminationGracePeriodSeconds: 60
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: {{ ternary "DoNotSchedule" "ScheduleAnyway" (default false .Values.requireZones) }}
+          labelSelector:
+            matchLabels: {{- include "kvorum.labels" . | nindent 14 }}
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
