@@ -20,7 +20,6 @@ import io.kvorum.proto.etcd.StatusResponse;
 import io.kvorum.proto.etcd.TxnRequest;
 import java.nio.file.Path;
 import java.time.Duration;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -92,7 +91,6 @@ class QuotaIT {
   }
 
   @Test
-  @Tag("full")
   void quotaExceeded_historyCompacted_writesResumeWithoutADisarm() throws Exception {
     try (RunningMember served =
         new RunningMember(
@@ -100,11 +98,11 @@ class QuotaIT {
             builder -> builder.set("quota-backend-bytes", String.valueOf(QUOTA_BYTES)))) {
       KVBlockingStub kv = KVGrpc.newBlockingStub(served.channel());
       int puts = putUntilRejected(kv);
+      assertThat(served.get("/health")).contains("ALARM NOSPACE");
 
       var _ = kv.compact(CompactionRequest.newBuilder().setRevision(puts).build());
 
-      assertThat(served.get("/health")).contains("ALARM NOSPACE");
-      await().atMost(Duration.ofMinutes(2)).until(() -> !served.get("/health").contains("ALARM"));
+      await().atMost(Duration.ofSeconds(45)).until(() -> !served.get("/health").contains("ALARM"));
       assertThat(kv.put(PUT).getHeader().getRevision()).isEqualTo(puts + 2);
     }
   }

@@ -34,7 +34,7 @@ public final class AlarmDisarmer {
       ProposalTracker proposalTracker,
       AutomaticActions actions) {
     this.self = self;
-    this.policy = new DisarmPolicy(self, quotaBytes);
+    this.policy = new DisarmPolicy(self, quotaBytes, store.compactedRevision());
     this.store = store;
     this.cluster = cluster;
     this.proposalTracker = proposalTracker;
@@ -44,7 +44,7 @@ public final class AlarmDisarmer {
   /// Proposes to clear an alarm if that is due. Called about once per second.
   public void tick(long nowNanos, RoleKind role) {
     policy
-        .next(nowNanos, cluster.get(), role, store.sizeBytes())
+        .next(nowNanos, cluster.get(), role, store.sizeBytes(), store.compactedRevision())
         .filter(due -> !inFlight)
         .ifPresent(this::propose);
   }

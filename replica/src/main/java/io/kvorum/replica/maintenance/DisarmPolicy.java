@@ -16,11 +16,18 @@ import java.util.OptionalLong;
 ///
 /// Not thread-safe.
 final class DisarmPolicy {
-  /// etcd's tests, and scripts like them, expect to find the alarm after they have compacted.
+  /// A request that does not fit can raise the alarm in a store of any size. Without a delay,
+  /// nobody would see that alarm, and one near the quota would come and go.
   private static final long DELAY_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final MemberId self;
   private final long thresholdBytes;
+
+  /// Below this size, a compaction has made ample room, and there is no delay.
+  private final long ampleBytes;
+
+  /// The compacted revision when this member last had no alarm, or when it started.
+  private long compactedBefore;
 
   /// The raised index of this member's alarm, if the store has been below the threshold ever since
   /// `sinceNanos`.
@@ -29,9 +36,11 @@ final class DisarmPolicy {
   private long sinceNanos;
 
   /// @param quotaBytes this member's quota, or a negative value if it has none
-  DisarmPolicy(MemberId self, long quotaBytes) {
+  DisarmPolicy(MemberId self, long quotaBytes, long compactedRevision) {
     this.self = self;
+    this.compactedBefore = compactedRevision;
     this.thresholdBytes = quotaBytes < 0 ? Long.MAX_VALUE : thresholdBytes(quotaBytes);
+    this.ampleBytes = quotaBytes < 0 ? Long.MAX_VALUE : quotaBytes - quotaBytes / 4;
   }
 
   /// Returns the size that the store must stay below, which is 90% of the quota.
@@ -41,14 +50,19 @@ final class DisarmPolicy {
 
   /// Returns a command that clears an alarm, if one is due. It remains due until it has taken
   /// effect.
-  Optional<QuotaAlarm> next(long nowNanos, ClusterState cluster, RoleKind role, long sizeBytes) {
-    OptionalLong index =
-        sizeBytes < thresholdBytes ? raisedIndex(cluster, self) : OptionalLong.empty();
+  Optional<QuotaAlarm> next(
+      long nowNanos, ClusterState cluster, RoleKind role, long sizeBytes, long compactedRevision) {
+    OptionalLong raised = raisedIndex(cluster, self);
+    if (raised.isEmpty()) {
+      compactedBefore = compactedRevision;
+    }
+    OptionalLong index = sizeBytes < thresholdBytes ? raised : OptionalLong.empty();
     if (!index.equals(waitingIndex)) {
       waitingIndex = index;
       sinceNanos = nowNanos;
     }
-    if (index.isPresent() && nowNanos - sinceNanos >= DELAY_NANOS) {
+    boolean hasMadeRoom = compactedRevision > compactedBefore && sizeBytes < ampleBytes;
+    if (index.isPresent() && (hasMadeRoom || nowNanos - sinceNanos >= DELAY_NANOS)) {
       return Optional.of(clear(self, index.getAsLong()));
     }
     return role == RoleKind.LEADER ? nextOfRemovedMember(cluster) : Optional.empty();

@@ -20,9 +20,10 @@ class DisarmPolicyTest {
   private static final int OTHER = 6;
   private static final int REMOVED = 7;
 
-  private DisarmPolicy policy = new DisarmPolicy(new MemberId(SELF), 1000);
+  private DisarmPolicy policy = new DisarmPolicy(new MemberId(SELF), 1000, 10);
   private Alarms alarms = Alarms.NONE;
   private RoleKind role = RoleKind.FOLLOWER;
+  private long compacted = 10;
 
   @Test
   void ownAlarm_aMinuteBelowNinetyPercent_isDue() {
@@ -34,6 +35,26 @@ class DisarmPolicyTest {
     assertThat(next(160, 899)).isEmpty();
     assertThat(next(161, 899)).contains(clear(SELF, 17));
     assertThat(next(162, 899)).contains(clear(SELF, 17));
+  }
+
+  @Test
+  void ownAlarm_aCompactionLeavesLessThanThreeQuarters_isDueAtOnce() {
+    assertThat(next(0, 999)).isEmpty();
+    raise(SELF, AlarmType.NOSPACE, OptionalLong.of(17));
+    compacted = 20;
+
+    assertThat(next(1, 750)).isEmpty();
+    assertThat(next(2, 749)).contains(clear(SELF, 17));
+  }
+
+  @Test
+  void smallStore_compactedBeforeTheAlarm_waitsTheMinute() {
+    assertThat(next(0, 1)).isEmpty();
+    compacted = 20;
+    assertThat(next(1, 1)).isEmpty();
+    raise(SELF, AlarmType.NOSPACE, OptionalLong.of(17));
+
+    assertThat(next(2, 1)).isEmpty();
   }
 
   @Test
@@ -50,7 +71,7 @@ class DisarmPolicyTest {
 
   @Test
   void restartedWithoutAQuota_aMinuteLater_ownAlarmIsDue() {
-    policy = new DisarmPolicy(new MemberId(SELF), -1);
+    policy = new DisarmPolicy(new MemberId(SELF), -1, 10);
     raise(SELF, AlarmType.NOSPACE, OptionalLong.of(17));
 
     assertThat(next(100, 5000)).isEmpty();
@@ -87,7 +108,7 @@ class DisarmPolicyTest {
   private Optional<QuotaAlarm> next(long seconds, long sizeBytes) {
     Membership membership = Membership.newBuilder().addRemoved(REMOVED).build();
     ClusterState cluster = new ClusterState(alarms, membership, Optional.empty());
-    return policy.next(TimeUnit.SECONDS.toNanos(seconds), cluster, role, sizeBytes);
+    return policy.next(TimeUnit.SECONDS.toNanos(seconds), cluster, role, sizeBytes, compacted);
   }
 
   private static QuotaAlarm clear(long member, long index) {

@@ -68,7 +68,8 @@ final class StorageChecks {
                   ? "See what takes the space with `kvorum ctl du`. Delete the keys that you do not need, and"
                       + " compact all history with `kvorum ctl compaction 0s`, or raise --quota-backend-bytes."
                   : "The store has room again.")
-              + " By default, a member clears its alarm after a minute below 90% of its quota. If the"
+              + " By default, a member clears its alarm after a minute below 90% of its quota,"
+              + " or at once if a compaction takes it below 75%. If the"
               + " alarm stays, run `kvorum ctl alarm disarm`.");
     }
     findings.addOkIfEmpty("No alarm is active.");

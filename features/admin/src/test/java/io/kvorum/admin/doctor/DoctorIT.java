@@ -248,7 +248,11 @@ class DoctorIT {
     try (RunningMember member =
         new RunningMember(
             directory,
-            builder -> builder.features(FEATURES).set("quota-backend-bytes", "1000000"))) {
+            builder ->
+                builder
+                    .features(FEATURES)
+                    .set("quota-backend-bytes", "1000000")
+                    .set("auto-disarm-nospace", "false"))) {
       Channel channel = member.channel(ApiProtocol.JSON);
       put(channel, 430_000);
       long revision = put(channel, 430_000);
