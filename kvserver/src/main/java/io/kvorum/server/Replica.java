@@ -572,6 +572,8 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
 
   /// Dispatches the Raft node's events. Runs on the `peer` thread and never blocks.
   private final class RaftEventDispatcher implements RaftListener {
+    private final RaftStatusLog statusLog = new RaftStatusLog();
+
     @Override
     public void onCommitted(List<Entry> entries) {
       applier.onCommitted(entries);
@@ -621,11 +623,7 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
 
     @Override
     public void onStatusChanged(RaftStatus status) {
-      log.atInfo()
-          .addKeyValue("role", status.role())
-          .addKeyValue("term", status.term())
-          .addKeyValue("leader", status.leader().map(Object::toString).orElse("none"))
-          .log("raft status changed");
+      statusLog.onStatusChanged(status);
       applier.onStatusChanged(status);
       proposalTracker.onLeaderChanged(status.leader());
       transfers.onStatusChange(status);

@@ -6,6 +6,7 @@ import io.kvorum.server.admission.ConnectionAccount.ClientId;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Tracks the heap used by one gRPC call or HTTP request and charges it to the connection.
 ///
@@ -22,6 +23,7 @@ public final class CallAccount {
   private volatile boolean isFinished;
   private final AtomicInteger pins = new AtomicInteger();
   private volatile boolean isRefused;
+  private volatile @Nullable Object request;
 
   @GuardedBy("this")
   private long chargedBytes;
@@ -138,6 +140,16 @@ public final class CallAccount {
       isRefused = true;
       connection.recordRefusal(reason);
     }
+  }
+
+  /// Keeps a unary call's request for the log of slow calls, or drops it if it is `null`. It must
+  /// stay charged until the call ends.
+  public void setRequest(@Nullable Object decoded) {
+    request = decoded;
+  }
+
+  public @Nullable Object request() {
+    return request;
   }
 
   /// Returns whether the client has stopped waiting for a response.

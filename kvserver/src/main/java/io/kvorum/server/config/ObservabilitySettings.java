@@ -43,7 +43,7 @@ public final class ObservabilitySettings {
           DURATION.nonNegative(),
           "100ms",
           NOT_COMPARED,
-          "Threshold above which a command is logged as `apply request took too long`.");
+          "Threshold above which a command or a range is logged as `apply request took too long`.");
   // Tracing is compared because spans contain keys, and are exported without TLS.
   public static final Setting<Boolean> ENABLE_DISTRIBUTED_TRACING =
       ROWS.add(

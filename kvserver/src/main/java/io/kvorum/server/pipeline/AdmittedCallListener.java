@@ -2,6 +2,7 @@ package io.kvorum.server.pipeline;
 
 import io.grpc.Context;
 import io.grpc.Deadline;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.kvorum.server.admission.CallAccount;
@@ -20,6 +21,7 @@ final class AdmittedCallListener<ReqT, RespT> extends ServerCall.Listener<Decode
   private final CallAccount account;
   private final CallStream stream = CallStream.ofCurrentCall();
   private Runnable afterRequest = () -> {};
+  private boolean keepsRequest;
   private boolean isHalfClosed;
   private boolean isCancelled;
 
@@ -41,6 +43,7 @@ final class AdmittedCallListener<ReqT, RespT> extends ServerCall.Listener<Decode
   /// open indefinitely releases it as soon as the handler has seen the request.
   void enforceLimits(boolean isLongLived) {
     Context context = Context.current();
+    keepsRequest = !isLongLived && call.getMethodDescriptor().getType() == MethodType.UNARY;
     if (isLongLived || !clientSendsOneMessage()) {
       afterRequest = stream::releaseRequest;
     }
@@ -71,6 +74,9 @@ final class AdmittedCallListener<ReqT, RespT> extends ServerCall.Listener<Decode
     }
     switch (message) {
       case Decoded.Message<ReqT>(var request, long chargedBytes) -> {
+        if (keepsRequest) {
+          account.setRequest(request);
+        }
         Optional<Status> denial = requestCheck.get();
         if (denial.isPresent()) {
           reject(denial.get());

@@ -1,7 +1,10 @@
 package io.kvorum.server.pipeline;
 
+import org.jspecify.annotations.Nullable;
+
 /// Records the `grpc_server_*` metrics for all services (spec/operations.md §3). Decouples the
 /// metrics implementation from gRPC and the services.
+
 @FunctionalInterface
 public interface CallRecorder {
 
@@ -52,5 +55,25 @@ public interface CallRecorder {
     /// @param code the Go name of the status code: `OK`, `Canceled`, `NotFound`, ...
     /// @param nanos the duration of the call
     void recordHandled(String code, long nanos);
+
+    /// Follows [#recordHandled] if the method is unary.
+    default void recordUnaryCall(String code, long nanos, CallDetails call) {}
+  }
+
+  /// What the log says about a slow call.
+  interface CallDetails {
+    /// Returns the client's address and port.
+    String remote();
+
+    /// Returns `null` if the request has not arrived.
+    @Nullable Object request();
+
+    /// Returns the time until the response began, or [Long#MAX_VALUE] if there was none.
+    long responseNanos();
+
+    int responseBytes();
+
+    /// Returns the number of key-values in the response to a range.
+    long responseKeyValues();
   }
 }

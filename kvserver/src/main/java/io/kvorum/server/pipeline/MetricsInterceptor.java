@@ -1,5 +1,7 @@
 package io.kvorum.server.pipeline;
 
+import com.google.protobuf.MessageLite;
+import io.grpc.Context;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -10,12 +12,18 @@ import io.grpc.ServerInterceptor;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.pipeline.CallRecorder.CallDetails;
 import io.kvorum.server.pipeline.CallRecorder.MethodRecorder;
+import io.kvorum.server.response.ResponseStream;
+import io.kvorum.server.response.ResponseStream.MessageSize;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /// Records metrics for the calls to one service. It also counts those that
 /// [CallValidationInterceptor] rejects, but not those that are rejected earlier in [the
@@ -56,7 +64,7 @@ final class MetricsInterceptor implements ServerInterceptor {
     MethodEntry method =
         Objects.requireNonNull(methods.get(call.getMethodDescriptor().getFullMethodName()));
     MethodRecorder recorder = method.recorder();
-    MeteredCall<ReqT, RespT> meteredCall = new MeteredCall<>(call, recorder, nanoClock);
+    MeteredCall<ReqT, RespT> meteredCall = new MeteredCall<>(call, method, nanoClock);
     recorder.recordStarted();
     callRecorder.recordClientRequest(
         method.requestType(), Objects.requireNonNullElse(headers.get(CLIENT_VERSION), "unknown"));
@@ -75,8 +83,7 @@ final class MetricsInterceptor implements ServerInterceptor {
     };
   }
 
-  /// Returns the method type declared in the proto file. The descriptor's type can differ, because
-  /// [KvService] registers some unary methods as streaming.
+  /// Returns the method type declared in the proto file.
   private static String typeName(MethodDescriptor<?, ?> method) {
     if (!(method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema)) {
       throw new IllegalArgumentException(method + " has no proto descriptor");
@@ -114,15 +121,23 @@ final class MetricsInterceptor implements ServerInterceptor {
   /// Counts sent messages and records completion exactly once, whether the handler closes the call
   /// or the client cancels it.
   private static final class MeteredCall<ReqT, RespT>
-      extends SimpleForwardingServerCall<ReqT, RespT> {
+      extends SimpleForwardingServerCall<ReqT, RespT> implements CallDetails {
     private final MethodRecorder recorder;
+    private final boolean isUnary;
     private final LongSupplier nanoClock;
     private final long startNanos;
+    private final Context context = Context.current();
+    private final CallAccount account = CallAccount.current();
     private final AtomicBoolean completed = new AtomicBoolean();
 
-    MeteredCall(ServerCall<ReqT, RespT> call, MethodRecorder recorder, LongSupplier nanoClock) {
+    // Only of a unary call.
+    private volatile long responseNanos = Long.MAX_VALUE;
+    private volatile MessageSize responseSize = MessageSize.NONE;
+
+    MeteredCall(ServerCall<ReqT, RespT> call, MethodEntry method, LongSupplier nanoClock) {
       super(call);
-      this.recorder = recorder;
+      this.recorder = method.recorder();
+      this.isUnary = method.requestType().equals(UNARY);
       this.nanoClock = nanoClock;
       this.startNanos = nanoClock.getAsLong();
     }
@@ -130,7 +145,17 @@ final class MetricsInterceptor implements ServerInterceptor {
     @Override
     public void sendMessage(RespT message) {
       recorder.recordMessageSent();
+      if (isUnary) {
+        responseNanos = nanoClock.getAsLong() - startNanos;
+        responseSize = ResponseStream.announcedSize(context).orElseGet(() -> sizeOf(message));
+      }
       super.sendMessage(message);
+    }
+
+    private static MessageSize sizeOf(Object message) {
+      return new MessageSize(
+          message instanceof MessageLite whole ? whole.getSerializedSize() : 0,
+          message instanceof RangeResponse range ? range.getKvsCount() : 0);
     }
 
     @Override
@@ -141,8 +166,38 @@ final class MetricsInterceptor implements ServerInterceptor {
 
     void recordCompletion(Status.Code code) {
       if (completed.compareAndSet(false, true)) {
-        recorder.recordHandled(goName(code), nanoClock.getAsLong() - startNanos);
+        long nanos = nanoClock.getAsLong() - startNanos;
+        recorder.recordHandled(goName(code), nanos);
+        if (isUnary) {
+          recorder.recordUnaryCall(goName(code), nanos, this);
+          account.setRequest(null);
+        }
       }
+    }
+
+    @Override
+    public String remote() {
+      return account.connection().activity().address();
+    }
+
+    @Override
+    public @Nullable Object request() {
+      return account.request();
+    }
+
+    @Override
+    public long responseNanos() {
+      return responseNanos;
+    }
+
+    @Override
+    public int responseBytes() {
+      return responseSize.bytes();
+    }
+
+    @Override
+    public long responseKeyValues() {
+      return responseSize.keyValues();
     }
   }
 }

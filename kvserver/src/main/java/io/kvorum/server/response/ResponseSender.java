@@ -2,6 +2,7 @@ package io.kvorum.server.response;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.kvorum.server.response.ResponseStream.MessageSize;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.Queue;
@@ -170,7 +171,9 @@ public final class ResponseSender {
     long pieceBytes = 0;
     for (Iterator<Piece.Part> parts = piece.parts().iterator(); parts.hasNext(); ) {
       Piece.Part part = parts.next();
-      if (part.beginsMessage() && !stream.announce(part.messageBytes(), sendPlaceholder)) {
+      if (part.beginsMessage()
+          && !stream.announce(
+              new MessageSize(part.messageBytes(), part.keyValues()), sendPlaceholder)) {
         end(Status.OK); // the interceptor that has dropped the message decides the status
         break;
       }

@@ -7,8 +7,10 @@ import io.kvorum.server.admission.CallAccount;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
 
 /// The transport's end of one call, to which a [ResponseSender] writes. Confined to the call's
 /// event loop, unless a method says otherwise.
@@ -20,9 +22,16 @@ import java.util.function.IntConsumer;
 public abstract class ResponseStream {
   private static final Context.Key<ResponseStream> KEY = Context.key("kvorum-stream");
 
-  private boolean isAnnouncing;
+  private @Nullable MessageSize announced; // while its placeholder passes the interceptors
   private volatile boolean isApplied;
   private final List<StreamTracer> tracers = new ArrayList<>(2);
+
+  /// The size of a message.
+  ///
+  /// @param keyValues see [Piece.Part]
+  public record MessageSize(int bytes, long keyValues) {
+    public static final MessageSize NONE = new MessageSize(0, 0);
+  }
 
   /// Returns the stream of the current call.
   public static ResponseStream current() {
@@ -93,14 +102,19 @@ public abstract class ResponseStream {
     }
   }
 
+  /// Returns the real size of the message that an interceptor is sending, if it is a placeholder.
+  public static Optional<MessageSize> announcedSize(Context call) {
+    return Optional.ofNullable(KEY.get(call)).map(stream -> stream.announced);
+  }
+
   /// Returns whether the placeholder has reached the transport.
-  final boolean announce(int messageBytes, Runnable sendPlaceholder) {
-    isAnnouncing = true;
+  final boolean announce(MessageSize size, Runnable sendPlaceholder) {
+    announced = size;
     sendPlaceholder.run();
-    boolean hasArrived = !isAnnouncing;
-    isAnnouncing = false;
+    boolean hasArrived = announced == null;
+    announced = null;
     if (hasArrived) {
-      tracers.forEach(tracer -> tracer.outboundWireSize(messageBytes));
+      tracers.forEach(tracer -> tracer.outboundWireSize(size.bytes()));
     }
     return hasArrived;
   }
@@ -108,8 +122,8 @@ public abstract class ResponseStream {
   /// Returns whether the message that the transport's call has just been given is a placeholder. A
   /// call without a sender may ask from any thread.
   public final boolean takeAnnouncement() {
-    boolean isPlaceholder = isAnnouncing;
-    isAnnouncing = false;
+    boolean isPlaceholder = announced != null;
+    announced = null;
     return isPlaceholder;
   }
 }

@@ -17,21 +17,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/// Records metrics for applied commands and logs slow ones. Confined to the apply thread, except
-/// for [#recordRead].
+/// Records metrics for applied commands, and reports them to the [SlowRequestLog]. Confined to the
+/// apply thread, except for [#recordRead].
 final class ApplyMetrics implements ApplyRecorder {
-  private static final Logger LOG = LoggerFactory.getLogger(ApplyMetrics.class);
-
   private record ApplyTimers(Timer applied, Timer rejected) {}
 
   private final Map<CommandCase, ApplyTimers> timersByCommand = new EnumMap<>(CommandCase.class);
-  private final Duration slowApplyThreshold;
+  private final SlowRequestLog slowRequests;
   private final LongAdder putBytes = new LongAdder();
   private final Timer storeCommit;
-  private final Counter slowApplies;
   private final Counter puts;
   private final Counter deletes;
   private final Counter ranges;
@@ -41,9 +36,8 @@ final class ApplyMetrics implements ApplyRecorder {
   private final Counter leasesExpired;
   private final Timer leaseTtls;
 
-  /// @param slowApplyThreshold the duration above which a command is logged
-  ApplyMetrics(Meters meters, Duration slowApplyThreshold) {
-    this.slowApplyThreshold = slowApplyThreshold;
+  ApplyMetrics(Meters meters, SlowRequestLog slowRequests) {
+    this.slowRequests = slowRequests;
     for (CommandCase command : CommandCase.values()) {
       CommandTraits.of(command)
           .etcdName()
@@ -58,8 +52,6 @@ final class ApplyMetrics implements ApplyRecorder {
             "etcd_disk_backend_commit_duration_seconds",
             "Latency of backend commits in seconds.",
             Meters.exponentialBuckets(Duration.ofMillis(1), 14));
-    slowApplies =
-        meters.counter("etcd_server_slow_apply_total", "Total number of slow apply requests.");
     puts =
         meters.counter(
             "etcd_mvcc_put_total", "Total number of puts, including those in transactions.");
@@ -107,14 +99,7 @@ final class ApplyMetrics implements ApplyRecorder {
     if (timers != null) {
       (isApplied ? timers.applied() : timers.rejected()).record(nanos, TimeUnit.NANOSECONDS);
     }
-    if (nanos > slowApplyThreshold.toNanos()) {
-      slowApplies.increment();
-      LOG.atWarn()
-          .addKeyValue("took", Duration.ofNanos(nanos))
-          .addKeyValue("expected-duration", slowApplyThreshold)
-          .addKeyValue("request", command.getCommandCase())
-          .log("apply request took too long");
-    }
+    slowRequests.onCommand(command, nanos);
     if (result instanceof ApplyResult.Applied applied) {
       recordCounts(command, applied);
     }

@@ -1,7 +1,6 @@
 package io.kvorum.server.health.metrics;
 
 import static io.kvorum.server.config.ObservabilitySettings.METRICS;
-import static io.kvorum.server.config.ObservabilitySettings.WARNING_UNARY_REQUEST_DURATION;
 
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.health.HealthRecorder;
@@ -15,13 +14,10 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/// Counts gRPC calls by method, records the same latencies as etcd, and logs slow calls.
-/// Thread-safe.
+/// Counts gRPC calls by method, records the same latencies as etcd, and reports them to the
+/// [SlowRequestLog]. Thread-safe.
 final class CallMetrics implements CallRecorder {
-  private static final Logger LOG = LoggerFactory.getLogger(CallMetrics.class);
   private static final String[] CODES = {
     "OK",
     "Canceled",
@@ -49,7 +45,7 @@ final class CallMetrics implements CallRecorder {
 
   private final Meters meters;
   private final boolean isExtensive;
-  private final long slowRequestNanos;
+  private final SlowRequestLog slowRequests;
   private final HealthRecorder health;
   private final Timer succeededRanges;
   private final Timer failedRanges;
@@ -62,10 +58,11 @@ final class CallMetrics implements CallRecorder {
   /// Records the latency of one method, by outcome.
   private record LatencyRecorders(LongConsumer succeeded, LongConsumer failed) {}
 
-  CallMetrics(Meters meters, MemberConfig config, HealthRecorder health) {
+  CallMetrics(
+      Meters meters, MemberConfig config, HealthRecorder health, SlowRequestLog slowRequests) {
     this.meters = meters;
     this.isExtensive = config.get(METRICS).equals("extensive");
-    this.slowRequestNanos = config.get(WARNING_UNARY_REQUEST_DURATION).toNanos();
+    this.slowRequests = slowRequests;
     this.health = health;
     this.succeededRanges = rangeLatency("true");
     this.failedRanges = rangeLatency("false");
@@ -164,8 +161,8 @@ final class CallMetrics implements CallRecorder {
                     Meters.defaultBuckets(),
                     tags))
             : CallMetrics::ignore;
-    boolean isUnary = type.equals("unary");
-    boolean isKvRequest = isUnary && service.equals("etcdserverpb.KV");
+    String path = "/" + service + "/" + method;
+    boolean isKvRequest = type.equals("unary") && service.equals("etcdserverpb.KV");
     return new MethodRecorder() {
       @Override
       public void recordStarted() {
@@ -192,14 +189,12 @@ final class CallMetrics implements CallRecorder {
         if (isKvRequest) {
           health.recordRequest(nanos);
         }
-        if (isUnary && nanos > slowRequestNanos && !code.equals("ResourceExhausted")) {
-          LOG.atWarn()
-              .addKeyValue("time spent", Duration.ofNanos(nanos))
-              .addKeyValue("response type", "/" + service + "/" + method)
-              .addKeyValue("code", code)
-              .log("request stats");
-        }
         (code.equals("OK") ? recorders.succeeded() : recorders.failed()).accept(nanos);
+      }
+
+      @Override
+      public void recordUnaryCall(String code, long nanos, CallDetails call) {
+        slowRequests.onUnaryCall(path, code, nanos, call);
       }
     };
   }

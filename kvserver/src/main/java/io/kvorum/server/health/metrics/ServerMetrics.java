@@ -1,7 +1,5 @@
 package io.kvorum.server.health.metrics;
 
-import static io.kvorum.server.config.ObservabilitySettings.WARNING_APPLY_DURATION;
-
 import io.grpc.ServerStreamTracer;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.snapshot.SnapshotTransferListener;
@@ -52,8 +50,9 @@ public final class ServerMetrics {
       LongSupplier nanoClock) {
     this.health = new HealthRecorder(actions, nanoClock);
     this.storage = new StorageMetrics(meters, health);
-    this.applyMetrics = new ApplyMetrics(meters, config.get(WARNING_APPLY_DURATION));
-    this.calls = new CallMetrics(meters, config, health);
+    SlowRequestLog slowRequests = new SlowRequestLog(meters, config);
+    this.applyMetrics = new ApplyMetrics(meters, slowRequests);
+    this.calls = new CallMetrics(meters, config, health, slowRequests);
     this.requests = new RequestMetrics(meters, nanoClock);
     this.nanoClock = nanoClock;
     health.register(

@@ -60,7 +60,9 @@ final class KeyValueResponse implements PinnedRead.Plan {
   @Override
   public SegmentedMessage measure(Piece first) {
     operationIndex = 0;
-    return new SegmentedMessage(layOut(outline, first));
+    List<Segment> segments = layOut(outline, first);
+    return new SegmentedMessage(
+        segments, operations.values().stream().mapToLong(it -> it.rowCount).sum());
   }
 
   /// Returns the segments of a message, with its fields in order. The recursion is bounded, because

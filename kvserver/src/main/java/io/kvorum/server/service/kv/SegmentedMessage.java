@@ -18,12 +18,15 @@ final class SegmentedMessage {
   private final Queue<Segment> segments; // finished ones are dropped, because each can keep a key
   private final int sizeBytes;
   private final int fixedBytes;
+  private final long keyValues;
   private int writtenBytes;
   private long segmentOffset; // how much of the first segment has been written
   private boolean hasBegun;
 
   /// @param segments no [Segment.Ahead] may follow a [ScannedSegment]
-  SegmentedMessage(List<Segment> segments) {
+  /// @param keyValues how many the segments have in all
+  SegmentedMessage(List<Segment> segments, long keyValues) {
+    this.keyValues = keyValues;
     this.segments = new ArrayDeque<>(segments);
     this.segments.removeIf(segment -> segment.sizeBytes() == 0);
     this.fixedBytes = lengthOf(segments.stream().filter(Segment.Fixed.class::isInstance).toList());
@@ -86,7 +89,7 @@ final class SegmentedMessage {
   private void write(Piece piece, int length) {
     if (!hasBegun) {
       hasBegun = true;
-      piece.beginMessage(sizeBytes, 0, length, out -> encode(length, out));
+      piece.beginMessage(sizeBytes, keyValues, length, out -> encode(length, out));
     } else if (length > 0) {
       piece.append(length, out -> encode(length, out));
     }

@@ -122,7 +122,7 @@ public final class StoredLeases {
 
     @Override
     public SegmentedMessage measure(Piece first) {
-      return new SegmentedMessage(List.of(new Segment.Fixed(encoder.get())));
+      return new SegmentedMessage(List.of(new Segment.Fixed(encoder.get())), 0);
     }
   }
 

@@ -22,7 +22,7 @@ class SegmentedMessageTest {
     Stream.of(1, 2 * Piece.MIN_BYTES)
         .forEach(length -> segments.add(new Segment.Fixed(ByteString.copyFrom(new byte[length]))));
     WeakReference<Segment> reference = new WeakReference<>(segments.getFirst());
-    SegmentedMessage message = new SegmentedMessage(segments);
+    SegmentedMessage message = new SegmentedMessage(segments, 0);
     segments.clear();
     FakeResponseStream stream = new FakeResponseStream(0);
 
