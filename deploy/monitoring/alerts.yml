@@ -70,8 +70,11 @@ groups:
           runbook: docs/operate/runbooks.md#a-member-is-down
 
       - alert: KvorumMemberBehind
-        # Compares with an earlier value, because Prometheus does not scrape all members simultaneously.
-        expr: etcd_server_proposals_applied_total < ignoring (instance, pod) group_left max without (instance, pod) (etcd_server_proposals_committed_total offset 5m)
+        # Compares with an earlier value, because Prometheus does not scrape all members simultaneously. After a restore, the whole cluster is below that.
+        expr: >-
+          etcd_server_proposals_applied_total < ignoring (instance, pod) group_left max without (instance, pod) (etcd_server_proposals_committed_total offset 5m)
+          unless ignoring (instance, pod)
+          max without (instance, pod) (etcd_server_proposals_committed_total) < max without (instance, pod) (etcd_server_proposals_committed_total offset 5m)
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -124,8 +127,9 @@ groups:
   - name: kvorum-requests
     rules:
       - alert: KvorumRequestsFail
+        # A call is counted when it ends. Streams that last for days end only at an election, so all of those would seem to fail.
         expr: >-
-          sum without (grpc_type, grpc_code) (rate(grpc_server_handled_total{job=~".*(etcd|kvorum).*",
+          sum without (grpc_type, grpc_code) (rate(grpc_server_handled_total{job=~".*(etcd|kvorum).*", grpc_type!="bidi_stream", grpc_method!="Observe",
           grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[5m]))
           / sum without (grpc_type, grpc_code) (rate(grpc_server_handled_total[5m])) > 0.01
         for: 10m
@@ -137,7 +141,7 @@ groups:
 
       - alert: KvorumRequestsFail
         expr: >-
-          sum without (grpc_type, grpc_code) (rate(grpc_server_handled_total{job=~".*(etcd|kvorum).*",
+          sum without (grpc_type, grpc_code) (rate(grpc_server_handled_total{job=~".*(etcd|kvorum).*", grpc_type!="bidi_stream", grpc_method!="Observe",
           grpc_code=~"Unknown|FailedPrecondition|ResourceExhausted|Internal|Unavailable|DataLoss|DeadlineExceeded"}[5m]))
           / sum without (grpc_type, grpc_code) (rate(grpc_server_handled_total[5m])) > 0.05
         for: 5m
@@ -221,8 +225,8 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} applies some commands slowly, which delays all later commands.'
-          description: 'The member logs these commands ("apply request took too long"). Split large transactions and deletions of large ranges. If the commands are small, check the CPU.'
+          summary: '{{ $labels.instance }} has slow commands or ranges. A slow command delays all later ones.'
+          description: 'The member logs them ("apply request took too long"). Paginate long lists, and split large transactions and deletions. If the requests are small, check the CPU.'
           runbook: docs/operate/runbooks.md#requests-are-slow
 
       - alert: KvorumProposalsFail
@@ -250,7 +254,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'Member {{ $labels.server_id }} has exceeded its quota, and {{ $labels.job }} rejects writes.'
-          description: 'Run "kvorum ctl du" to see what fills the store, and then delete keys or compact the history. By default, writes resume after a minute below 90% of the quota.'
+          description: 'Run "kvorum ctl du" to see what fills the store, and then delete keys or compact the history. By default, writes resume at most a minute after the store is below 90% of the quota.'
           runbook: docs/operate/runbooks.md#database-space-exceeded
 
       - alert: KvorumDisksFull
@@ -342,7 +346,8 @@ groups:
           description: 'Objects or history are missing, or another cluster has written there. The member starts over with a new base backup. "kvorum snapshot list" shows what can be restored.'
           runbook: docs/operate/runbooks.md#the-archive-has-a-gap
       - alert: KvorumBackupOld
-        expr: time() - kvorum_backup_last_success_timestamp_seconds > 3 * kvorum_backup_interval_seconds
+        # Until there is a first base, the time is 0, and KvorumArchiveFailing applies.
+        expr: time() - (kvorum_backup_last_success_timestamp_seconds > 0) > 3 * kvorum_backup_interval_seconds
         for: 15m
         labels: {severity: warning}
         annotations:

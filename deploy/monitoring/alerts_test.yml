@@ -263,3 +263,16 @@ tests:
           - {labels: '{alertname="KvorumMemberDown", instance="away"}', value: 1}
           - {labels: '{alertname="KvorumPeerUnreachable", instance="n1"}', value: 1}
           - {labels: '{alertname="KvorumNoFailureTolerance"}', value: 1}
+
+  # Nothing is even pending after a restore, a replacement without a first base, and an election that has ended a watch.
+  - interval: 1m
+    input_series:
+      - {series: 'etcd_server_proposals_committed_total{job="kvorum", instance="restored"}', values: '9000+10x58 5+10x9'}
+      - {series: 'etcd_server_proposals_applied_total{job="kvorum", instance="restored"}', values: '9000+10x58 5+10x9'}
+      - {series: 'kvorum_backup_last_success_timestamp_seconds{instance="replaced"}', values: '0x70'}
+      - {series: 'kvorum_backup_interval_seconds{instance="replaced"}', values: '600x70'}
+      - {series: 'grpc_server_handled_total{job="kvorum", instance="n1", grpc_type="bidi_stream", grpc_method="Watch", grpc_code="Unavailable"}', values: '0x58 1x9'}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS)
+        eval_time: 61m
+        exp_samples: []
