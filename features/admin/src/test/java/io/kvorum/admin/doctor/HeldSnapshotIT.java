@@ -32,8 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests a follower whose snapshot is held back on its way, as that of a large store would be.
 @Tag("slow")
 class HeldSnapshotIT {
-  /// More than one chunk, and less than the snapshot.
-  private static final int UNHELD_BYTES = 300_000;
+  /// More than one chunk and the small files that can precede it, and less than two chunks.
+  private static final int UNHELD_BYTES = 400_000;
 
   /// More than the 48 MiB that any connected peer may lack.
   private static final int WRITTEN_MEGABYTES = 60;
@@ -91,7 +91,7 @@ class HeldSnapshotIT {
       assertThat(report.getFailureTolerance()).isZero();
       assertThat(report.toString())
           .contains("c has yet to catch up")
-          .containsPattern("receiving a snapshot, and has 2[0-9.]+ KiB of [0-9.]+ [KM]iB");
+          .containsPattern("receiving a snapshot, and has [23]\\d\\d[0-9.]* KiB of [0-9.]+ [KM]iB");
       assertThat(leader.metric("kvorum_cluster_failure_tolerance")).isZero();
       // Until then, no peer has been connected for long enough to allow a removal.
       assertThat(report.getMembersList()).allMatch(it -> it.getUptimeMillis() > 6_000);
