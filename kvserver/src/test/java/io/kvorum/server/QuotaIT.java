@@ -20,6 +20,7 @@ import io.kvorum.proto.etcd.StatusResponse;
 import io.kvorum.proto.etcd.TxnRequest;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -91,6 +92,7 @@ class QuotaIT {
   }
 
   @Test
+  @Tag("slow")
   void quotaExceeded_historyCompacted_writesResumeWithoutADisarm() throws Exception {
     try (RunningMember served =
         new RunningMember(

@@ -83,7 +83,7 @@ public final class KvorumSettings {
           BOOL,
           "true",
           NOT_COMPARED,
-          "Clear the NOSPACE alarm once the store has been below 90% of the quota for a minute, or once a compaction has taken it below 75%.");
+          "Clear the NOSPACE alarm once the store has been below 90% of the quota for a minute, or for 10 s if a compaction has taken it below 75%.");
   public static final Setting<Duration> UNDO_WINDOW =
       ROWS.add(
           "undo-window",

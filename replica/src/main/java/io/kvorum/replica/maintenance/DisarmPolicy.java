@@ -20,10 +20,14 @@ final class DisarmPolicy {
   /// nobody would see that alarm, and one near the quota would come and go.
   private static final long DELAY_NANOS = Duration.ofMinutes(1).toNanos();
 
+  /// The delay once a compaction has made ample room. etcd's tests, and scripts like them, expect
+  /// to find the alarm just after they have compacted.
+  private static final long SHORT_DELAY_NANOS = Duration.ofSeconds(10).toNanos();
+
   private final MemberId self;
   private final long thresholdBytes;
 
-  /// Below this size, a compaction has made ample room, and there is no delay.
+  /// Below this size, a compaction has made ample room.
   private final long ampleBytes;
 
   /// The compacted revision when this member last had no alarm, or when it started.
@@ -62,7 +66,8 @@ final class DisarmPolicy {
       sinceNanos = nowNanos;
     }
     boolean hasMadeRoom = compactedRevision > compactedBefore && sizeBytes < ampleBytes;
-    if (index.isPresent() && (hasMadeRoom || nowNanos - sinceNanos >= DELAY_NANOS)) {
+    long delayNanos = hasMadeRoom ? SHORT_DELAY_NANOS : DELAY_NANOS;
+    if (index.isPresent() && nowNanos - sinceNanos >= delayNanos) {
       return Optional.of(clear(self, index.getAsLong()));
     }
     return role == RoleKind.LEADER ? nextOfRemovedMember(cluster) : Optional.empty();

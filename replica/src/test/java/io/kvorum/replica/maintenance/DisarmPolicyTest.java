@@ -38,13 +38,15 @@ class DisarmPolicyTest {
   }
 
   @Test
-  void ownAlarm_aCompactionLeavesLessThanThreeQuarters_isDueAtOnce() {
+  void ownAlarm_aCompactionLeavesLessThanThreeQuarters_isDueAfterTenSeconds() {
     assertThat(next(0, 999)).isEmpty();
     raise(SELF, AlarmType.NOSPACE, OptionalLong.of(17));
     compacted = 20;
 
-    assertThat(next(1, 750)).isEmpty();
-    assertThat(next(2, 749)).contains(clear(SELF, 17));
+    assertThat(next(1, 749)).isEmpty();
+    assertThat(next(10, 749)).isEmpty();
+    assertThat(next(11, 750)).isEmpty();
+    assertThat(next(11, 749)).contains(clear(SELF, 17));
   }
 
   @Test
@@ -55,6 +57,7 @@ class DisarmPolicyTest {
     raise(SELF, AlarmType.NOSPACE, OptionalLong.of(17));
 
     assertThat(next(2, 1)).isEmpty();
+    assertThat(next(61, 1)).isEmpty();
   }
 
   @Test

@@ -69,7 +69,7 @@ final class StorageChecks {
                       + " compact all history with `kvorum ctl compaction 0s`, or raise --quota-backend-bytes."
                   : "The store has room again.")
               + " By default, a member clears its alarm after a minute below 90% of its quota,"
-              + " or at once if a compaction takes it below 75%. If the"
+              + " or after 10 s if a compaction takes it below 75%. If the"
               + " alarm stays, run `kvorum ctl alarm disarm`.");
     }
     findings.addOkIfEmpty("No alarm is active.");
