@@ -35,6 +35,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -332,8 +333,11 @@ class BucketArchiveIT {
     ClusterMember member = cluster.member(0);
     s3.proxy().block(TcpProxy.Direction.FORWARD);
     long revision = 0;
+    Random random = new Random(1); // bases are compressed
+    byte[] value = new byte[1 << 20];
     for (int i = 0; i < 40; i++) {
-      revision = put(member, "big" + i, ByteString.copyFrom(new byte[1 << 20]));
+      random.nextBytes(value);
+      revision = put(member, "big" + i, ByteString.copyFrom(value));
     }
     await("the lag").until(() -> ageSeconds(cluster) > 3);
     s3.proxy().heal();
