@@ -72,7 +72,7 @@ final class BackupCheck {
     if (archiving.stream().anyMatch(report -> report.getBackups().getVersioned())) {
       findings.add(
           Severity.INFO,
-          "The archive's bucket has versioning, so pruned objects remain in it, with their cost and their secrets, until a lifecycle rule removes them.",
+          "The archive's bucket returns version IDs. If it has versioning, pruned objects remain in it, with their cost and their secrets, until a lifecycle rule removes them.",
           "Unless it has one, add a rule for the archive's prefix with NoncurrentVersionExpiration and ExpiredObjectDeleteMarker.");
     }
     if (settings.hasArchive() && !settings.hasRecipients()) {

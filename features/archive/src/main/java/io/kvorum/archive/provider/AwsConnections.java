@@ -43,7 +43,10 @@ final class AwsConnections implements UrlConnectionFactory {
           "/etc/ssl/ca-bundle.pem",
           "/etc/ssl/cert.pem");
 
+  private static final String AMAZON_STS = "sts.amazonaws.com";
+
   private final ProxyVariables proxies;
+  private final boolean hasOtherSts;
   private final Duration timeout;
   private final SSLSocketFactory sockets; // shared, because it is part of the connection pool's key
   private final Authenticator proxyLogin = new ProxyAuthenticator(); // likewise
@@ -51,8 +54,14 @@ final class AwsConnections implements UrlConnectionFactory {
   private AwsConnections(Map<String, String> environment, Duration timeout)
       throws IOException, GeneralSecurityException {
     this.proxies = new ProxyVariables(environment);
+    this.hasOtherSts =
+        Stream.of("AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL")
+            .map(name -> environment.getOrDefault(name, ""))
+            .filter(url -> !url.isEmpty())
+            .limit(1)
+            .anyMatch(url -> !url.contains("//" + AMAZON_STS));
     this.timeout = timeout;
-    this.sockets = trusting(bundles(environment));
+    this.sockets = trusting(bundles(environment, SYSTEM_BUNDLES));
   }
 
   /// @param timeout for connecting, and for each read
@@ -64,14 +73,15 @@ final class AwsConnections implements UrlConnectionFactory {
     }
   }
 
-  private static List<Path> bundles(Map<String, String> environment) {
+  /// Returns the files that the environment names, and the first of the system's that has content.
+  static List<Path> bundles(Map<String, String> environment, List<String> systemBundles) {
     Stream<Path> named =
         Stream.of("AWS_CA_BUNDLE", "SSL_CERT_FILE")
             .map(name -> environment.getOrDefault(name, ""))
             .filter(file -> !file.isEmpty())
             .map(Path::of);
     Stream<Path> system =
-        SYSTEM_BUNDLES.stream()
+        systemBundles.stream()
             .map(Path::of)
             .filter(file -> Files.isReadable(file) && file.toFile().length() > 0)
             .limit(1);
@@ -104,6 +114,11 @@ final class AwsConnections implements UrlConnectionFactory {
 
   @Override
   public HttpURLConnection createConnection(URI uri) {
+    // Without a region, the SDK ignores STS's endpoint, and would send the token to Amazon.
+    if (hasOtherSts && AMAZON_STS.equals(uri.getHost())) {
+      throw new IllegalArgumentException(
+          "to get credentials from another STS than Amazon's, set AWS_REGION");
+    }
     HttpURLConnection connection = open(uri);
     connection.setConnectTimeout((int) timeout.toMillis());
     connection.setReadTimeout((int) (endsUpload(uri) ? S3Store.CALL_TIMEOUT : timeout).toMillis());

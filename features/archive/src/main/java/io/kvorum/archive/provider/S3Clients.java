@@ -10,10 +10,7 @@ import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.regions.Region;
-import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
-import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
-import software.amazon.awssdk.regions.providers.InstanceProfileRegionProvider;
-import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
+import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.S3ClientBuilder;
 
@@ -60,7 +57,9 @@ final class S3Clients {
                 .httpClient(http)
                 .region(region)
                 .crossRegionAccessEnabled(true)
-                .overrideConfiguration(it -> it.addExecutionInterceptor(new ResponseSizeLimiter()))
+                .overrideConfiguration(it ->
+                    it.addExecutionInterceptor(new ResponseSizeLimiter())
+                        .addExecutionInterceptor(new ListingValidator()))
                 .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
                 .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                 .serviceConfiguration(
@@ -82,17 +81,9 @@ final class S3Clients {
     }
   }
 
-  /// Tries the sources in the order of the AWS CLI.
-  private Optional<Region> findRegion() {
-    String fallback = environment.getOrDefault("AWS_DEFAULT_REGION", "");
+  private static Optional<Region> findRegion() {
     try {
-      return Optional.of(
-          new AwsRegionProviderChain(
-                  new SystemSettingsRegionProvider(),
-                  () -> Region.of(fallback), // throws if it is empty, which the chain skips
-                  new AwsProfileRegionProvider(),
-                  new InstanceProfileRegionProvider())
-              .getRegion());
+      return Optional.of(new DefaultAwsRegionProviderChain().getRegion());
     } catch (SdkClientException unused) {
       return Optional.empty();
     }

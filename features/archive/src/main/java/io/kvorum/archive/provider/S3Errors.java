@@ -52,7 +52,8 @@ final class S3Errors {
       return new NoSuchFileException(what);
     }
     if (code.equals("InvalidObjectState")) {
-      return new IOException("it is in cold storage; thaw it with `aws s3api restore-object`");
+      return new IOException(
+          what + " failed: it is in cold storage; thaw it with `aws s3api restore-object`");
     }
     String message = "%s failed with %d %s".formatted(what, response.statusCode(), code).strip();
     Matcher denied = DENIED_ACTION.matcher(String.valueOf(response.getMessage()));

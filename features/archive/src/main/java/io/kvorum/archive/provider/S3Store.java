@@ -34,9 +34,12 @@ import software.amazon.awssdk.utils.io.LengthAwareInputStream;
 /// An archive in an S3-compatible bucket. The credentials, the region, and the endpoint come from
 /// the SDK's standard sources; see [S3Clients].
 final class S3Store implements ObjectStore {
-  /// The part size of a multipart upload. S3 allows 10,000 parts, so this limits an object to about
-  /// 156 GiB. A much larger part might not be uploaded within [#CALL_TIMEOUT] on a slow link.
+  /// The usual part size of a multipart upload. A much larger part might not be uploaded within
+  /// [#CALL_TIMEOUT] on a slow link.
   private static final int PART_BYTES = 16 << 20;
+
+  /// Amazon allows 10,000 parts, but Scaleway only this many.
+  private static final int MAX_PARTS = 1_000;
 
   /// S3 allows keys of 1,024 bytes.
   static final int MAX_KEY_LENGTH = 1_024;
@@ -156,7 +159,8 @@ final class S3Store implements ObjectStore {
             .versionId());
   }
 
-  /// A bucket without versioning returns no version, or "null" if it used to have that.
+  /// A bucket without versioning returns no version, or "null" if it used to have that. Cloudflare
+  /// R2 always returns one, although it keeps none.
   private void onStored(@Nullable String versionId) {
     isVersioned = versionId != null && !versionId.equals("null");
   }
@@ -164,6 +168,11 @@ final class S3Store implements ObjectStore {
   @Override
   public boolean keepsVersions() {
     return isVersioned;
+  }
+
+  /// Returns the size of each part but the last. Some services require those to be equal.
+  static long partBytes(long objectBytes) {
+    return Math.max(PART_BYTES, Math.ceilDiv(objectBytes, MAX_PARTS));
   }
 
   private void putInParts(String key, Path file, long bytes) throws IOException {
@@ -174,9 +183,10 @@ final class S3Store implements ObjectStore {
             .uploadId();
     try {
       List<CompletedPart> parts = new ArrayList<>();
-      for (long offset = 0; offset < bytes; offset += PART_BYTES) {
+      long partBytes = partBytes(bytes);
+      for (long offset = 0; offset < bytes; offset += partBytes) {
         int number = parts.size() + 1;
-        Part part = new Part(file, offset, Math.min(PART_BYTES, bytes - offset));
+        Part part = new Part(file, offset, Math.min(partBytes, bytes - offset));
         String md5 = part.md5();
         String tag =
             call(

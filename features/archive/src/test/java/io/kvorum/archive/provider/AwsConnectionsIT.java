@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
 import java.util.List;
+import java.util.Map;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
@@ -37,7 +38,7 @@ class AwsConnectionsIT {
   @BeforeEach
   void start(@TempDir Path directory) throws Exception {
     TestCa ca = new TestCa(directory);
-    TlsConfig.KeyPair pair = ca.issue("s3", "127.0.0.1", "s3.invalid");
+    TlsConfig.KeyPair pair = ca.issue("s3", "127.0.0.1", "s3.invalid", "sts.amazonaws.com");
     KeyStore keys = KeyStore.getInstance("PKCS12");
     keys.load(null, null);
     keys.setKeyEntry(
@@ -66,6 +67,14 @@ class AwsConnectionsIT {
     s3.environment.put(variable, bundle);
 
     assertThat(s3.newStore().list("", "", 1)).isEmpty();
+  }
+
+  @Test
+  void systemsBundle_isTrustedWithoutAVariable(@TempDir Path directory) throws IOException {
+    String empty = Files.createFile(directory.resolve("empty.pem")).toString();
+
+    assertThat(AwsConnections.bundles(Map.of(), List.of("/no/such.pem", empty, bundle)))
+        .containsExactly(Path.of(bundle));
   }
 
   @Test
@@ -103,6 +112,26 @@ class AwsConnectionsIT {
       assertThat(s3.newStore().list("", "", 1)).isEmpty();
 
       assertThat(s3.requests.getFirst().header("Proxy-Authorization")).isEmpty();
+    }
+  }
+
+  /// The proxy leads every request to the mock, so that none leaves this machine.
+  @ParameterizedTest
+  @ValueSource(strings = {"AWS_ENDPOINT_URL", "AWS_ENDPOINT_URL_STS"})
+  void stsHasAnotherEndpoint_theSdkFallsBackToAmazons_nothingIsSent(String variable)
+      throws IOException {
+    try (ServerSocket proxy = new ServerSocket(0, 0, MockS3.ANY_PORT.getAddress())) {
+      Thread.startVirtualThread(() -> tunnel(proxy));
+      s3.set("aws.endpointUrl", "https://sts.amazonaws.com");
+      s3.environment.put("AWS_CA_BUNDLE", bundle);
+      s3.environment.put("HTTPS_PROXY", "http://ann:pass@127.0.0.1:" + proxy.getLocalPort());
+      s3.environment.put(variable, "https://s3.invalid");
+
+      assertThatIOException()
+          .isThrownBy(() -> s3.newStore().list("", "", 1))
+          .satisfies(e -> assertThat(ErrorMessages.of(e)).contains("set AWS_REGION"));
+
+      assertThat(s3.requests).isEmpty();
     }
   }
 

@@ -94,7 +94,9 @@ final class MockS3 implements AutoCloseable {
   }
 
   static String listing(String contents) {
-    return "<ListBucketResult><EncodingType>url</EncodingType>" + contents + "</ListBucketResult>";
+    return "<ListBucketResult><Name>bucket</Name><EncodingType>url</EncodingType>"
+        + contents
+        + "</ListBucketResult>";
   }
 
   static String object(String key) {

@@ -14,14 +14,21 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Runs the S3 client against the behaviors that real services document.
 class S3ServicesIT {
@@ -59,16 +66,6 @@ class S3ServicesIT {
                 .withHeader("x-amz-bucket-region", "eu-west-1"));
 
     assertThat(s3.newStore().list("", "", 10)).map(Item::name).containsExactly("a");
-  }
-
-  @Test
-  void onlyTheDefaultRegionIsSet_requestsAreSignedForIt() throws IOException {
-    System.clearProperty("aws.region");
-    s3.environment.put("AWS_DEFAULT_REGION", "eu-west-1");
-
-    assertThat(s3.newStore().list("", "", 10)).isEmpty();
-
-    assertThat(s3.requests).singleElement().matches(request -> isSignedFor("eu-west-1", request));
   }
 
   @Test
@@ -163,6 +160,97 @@ class S3ServicesIT {
 
     assertThat(s3.newStore().list("", "a", 2)).map(Item::name).containsExactly("b", "c");
     assertThat(s3.requests.getFirst().query()).contains("start-after=archive/a");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', not an S3 listing",
+    "<html><body>Sign in</body></html>, not an S3 listing",
+    "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>, no continuation token"
+  })
+  void responseIsNoCompleteListing_failsInsteadOfHidingObjects(String body, String cause) {
+    s3.respond(_ -> Response.ok(body));
+    S3Store store = s3.newStore();
+
+    assertThatIOException()
+        .isThrownBy(() -> store.list("", "", 10))
+        .satisfies(e -> assertThat(ErrorMessages.of(e)).contains("ListObjectsV2", cause));
+    assertThatIOException()
+        .isThrownBy(() -> store.scanDirectories(_ -> true))
+        .satisfies(e -> assertThat(ErrorMessages.of(e)).contains("ListObjectsV2", cause));
+  }
+
+  /// A page can have any number of objects. It has none if it has covered only delete markers.
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
+  void pagesOfAnySize_oneMayLackItsToken_areListedWholeOrNotAtAll(long seed) throws IOException {
+    Random random = new Random(seed);
+    int pageCount = 2 + random.nextInt(6);
+    int withoutToken = seed % 2 == 0 ? random.nextInt(pageCount - 1) : pageCount;
+    List<String> names = new ArrayList<>();
+    Queue<String> pages = new ConcurrentLinkedQueue<>();
+    for (int page = 0; page < pageCount; page++) {
+      boolean hasMore = page < pageCount - 1;
+      StringBuilder body = new StringBuilder("<IsTruncated>" + hasMore + "</IsTruncated>");
+      if (hasMore && page != withoutToken) {
+        body.append("<NextContinuationToken>t" + page + "</NextContinuationToken>");
+      }
+      for (int count = random.nextInt(3); count > 0; count--) {
+        names.add("n" + (100 + names.size()));
+        body.append(object("archive/" + names.getLast()));
+      }
+      pages.add(listing(body.toString()));
+    }
+    s3.respond(_ -> Response.ok(pages.remove()));
+
+    if (withoutToken < pageCount) {
+      assertThatIOException().isThrownBy(() -> s3.newStore().list("", "", 100));
+    } else {
+      assertThat(s3.newStore().list("", "", 100)).map(Item::name).isEqualTo(names);
+    }
+  }
+
+  /// The server sends the status before it has assembled the parts.
+  @Test
+  void completingAnUpload_errorAfterStatus200_failsAndAbortsIt() throws IOException {
+    respondToUploads(_ -> Response.error(200, "InternalError", ""));
+    Path base = file(17 << 20);
+
+    assertThatIOException()
+        .isThrownBy(() -> s3.newStore().put("base", base))
+        .withMessageContainingAll("CompleteMultipartUpload", "InternalError");
+    assertThat(s3.requests.getLast().method()).isEqualTo("DELETE");
+  }
+
+  /// Stores that encrypt objects at rest do this.
+  @Test
+  void put_eTagIsNotTheMd5_succeeds() throws IOException {
+    s3.respond(_ -> Response.ok("").withHeader("ETag", "\"" + "0".repeat(32) + "\""));
+
+    s3.newStore().put("name", file(1));
+
+    assertThat(s3.requests.getFirst().header("Content-MD5")).isEqualTo("k7iFrf4NoInN9jSQT9WfcQ==");
+  }
+
+  @Test
+  void objectOfAnySize_hasPartsThatEveryServiceAccepts() {
+    new Random(1)
+        .longs(1_000, 0, 5_000_000_000_000L)
+        .flatMap(bytes -> LongStream.of(bytes, bytes >> 8, bytes >> 16))
+        .forEach(bytes -> {
+          long partBytes = S3Store.partBytes(bytes);
+          assertThat(partBytes).isBetween(5L << 20, 5L << 30);
+          assertThat(Math.ceilDiv(bytes, partBytes)).isLessThanOrEqualTo(1_000);
+        });
+  }
+
+  @Test
+  void objectInColdStorage_theErrorNamesTheOperationAndTheRemedy() {
+    s3.respond(_ -> Response.error(403, "InvalidObjectState", ""));
+
+    assertThatIOException()
+        .isThrownBy(() -> s3.newStore().open("name"))
+        .withMessageContainingAll("GetObject", "aws s3api restore-object");
   }
 
   @Test
