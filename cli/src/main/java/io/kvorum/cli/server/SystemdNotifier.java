@@ -5,7 +5,9 @@ import io.netty.channel.unix.Socket;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -13,6 +15,9 @@ import org.slf4j.LoggerFactory;
 /// implements `sd_notify(3)`.
 final class SystemdNotifier {
   private static final Logger log = LoggerFactory.getLogger(SystemdNotifier.class);
+
+  private static final Duration SEND_TIMEOUT = Duration.ofMinutes(5);
+  private static final Duration RETRY_INTERVAL = Duration.ofMillis(50);
 
   private SystemdNotifier() {}
 
@@ -42,9 +47,13 @@ final class SystemdNotifier {
     ByteBuffer message = ByteBuffer.allocateDirect(payload.length).put(payload);
     Socket sender = Socket.newSocketDomainDgram();
     try {
-      int sent = sender.sendToDomainSocket(message, 0, payload.length, address);
-      if (sent != payload.length) {
-        throw new IOException("cannot send to " + path);
+      // Netty's sockets do not block, so nothing is sent while other services fill the queue.
+      long startNanos = System.nanoTime();
+      while (sender.sendToDomainSocket(message, 0, payload.length, address) == 0) {
+        if (System.nanoTime() - startNanos > SEND_TIMEOUT.toNanos()) {
+          throw new IOException("the queue of " + path + " stays full");
+        }
+        LockSupport.parkNanos(RETRY_INTERVAL.toNanos());
       }
     } finally {
       sender.close();
