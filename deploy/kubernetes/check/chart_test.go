@@ -306,6 +306,7 @@ func TestRejectedValues(t *testing.T) {
 		{nil, recoveryWith("s3://bucket", values{"point": "10m"}), "recovery.point must"},
 		{nil, recoveryWith("s3://bucket", values{"point": ""}), "recovery.point must"},
 		{nil, recoveryWith("s3://bucket", values{"incarnation": 1234567890123456}), "recovery.incarnation must"},
+		{nil, recoveryWith("s3://bucket", values{"incarnation": "$(id)/00ab00ab00ab00ab"}), "recovery.incarnation must"},
 		{restoring, recoveryWith("s3://bucket", values{"point": 7.0}), ""},
 		{restoring, recoveryWith("s3://bucket", values{"point": 8}), "all pods are stopped"},
 		{stopped, recovery("next", "blue-kvorum-1", "data"), ""},

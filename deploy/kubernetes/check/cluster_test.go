@@ -36,13 +36,13 @@ type member struct {
 	IsLearner bool
 }
 
-// install starts three pods in 127.0.subnet.0/24, and stores a key.
-func install(t *testing.T, subnet int) *cluster {
+// newCluster returns a cluster in 127.0.subnet.0/24 that has no pods yet.
+func newCluster(t *testing.T, subnet int, chartValues values) *cluster {
 	if os.Getenv("KVORUM") == "" {
 		t.Skip("KVORUM does not name a launcher")
 	}
 	t.Parallel()
-	set := mustRender(t, values{"rootSecret": "admin", "archive": values{"size": ""}}).set
+	set := mustRender(t, chartValues).set
 	c := &cluster{t, t.TempDir(), subnet, set.Spec.Template.Spec.Containers[0], map[int]*exec.Cmd{}}
 	hosts := "127.0.0.1 localhost\n" + c.address(0) + " blue-kvorum.prod.svc\n"
 	for pod := range maxPods {
@@ -60,7 +60,12 @@ func install(t *testing.T, subnet int) *cluster {
 			t.Logf("pod %d:\n%s", pod, c.log(pod))
 		}
 	})
+	return c
+}
 
+// install starts three pods, and stores a key.
+func install(t *testing.T, subnet int) *cluster {
+	c := newCluster(t, subnet, values{"rootSecret": "admin", "archive": values{"size": ""}})
 	c.start(0, 1, 2)
 	c.awaitReady(0, 1, 2)
 	c.post(0, "kv/put", `{"key": "a2V5", "value": "a2VwdA=="}`)
@@ -161,11 +166,18 @@ func (c *cluster) command(arguments ...string) *exec.Cmd {
 	return command
 }
 
-func (c *cluster) run(arguments ...string) {
+// run runs a command to its end, as if in pod 0, and returns its output.
+func (c *cluster) run(arguments ...string) string {
 	c.t.Helper()
-	if said, err := c.command(arguments...).CombinedOutput(); err != nil {
+	command := c.command(arguments...)
+	command.Env = append(command.Env, "HOSTNAME=blue-kvorum-0")
+	command.Dir = c.volume(0)
+	check(c.t, os.MkdirAll(command.Dir, 0o700))
+	said, err := command.CombinedOutput()
+	if err != nil {
 		c.t.Fatalf("%v\n%s", err, said)
 	}
+	return string(said)
 }
 
 func (c *cluster) start(pods ...int) {
@@ -174,7 +186,9 @@ func (c *cluster) start(pods ...int) {
 		command := c.command(slices.Concat(c.template.Command, c.template.Args)...)
 		command.Env = append(command.Env, fmt.Sprint("HOSTNAME=blue-kvorum-", pod), "POD_IP="+c.address(pod))
 		for _, variable := range c.template.Env {
-			if reference := variable.ValueFrom.SecretKeyRef; reference != nil {
+			if variable.ValueFrom == nil {
+				command.Env = append(command.Env, variable.Name+"="+variable.Value)
+			} else if reference := variable.ValueFrom.SecretKeyRef; reference != nil {
 				command.Env = append(command.Env, variable.Name+"="+secret[reference.Key])
 			}
 		}

@@ -40,7 +40,7 @@ restore() {
   fi
   [[ $source == s3://* ]] || await "the backup $source" test -e "$source"
   if [[ ! -f $source ]]; then # an archive
-    set --{{ include "kvorum.recoveryPoint" . }} "$@"
+    set --{{ include "kvorum.recoveryPoint" . | replace "*" `\*` }} "$@"
     {{- with .Values.recovery.identitySecret }}
     await "the entry 'identity' in the secret {{ . }}" test -e /etc/kvorum/archive/identity
     set -- --identity=/etc/kvorum/archive/identity "$@"

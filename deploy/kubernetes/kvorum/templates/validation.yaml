@@ -29,7 +29,8 @@
 {{- if not (regexMatch "^(data(-[0-9A-Z]+)?|s3://[^'@?]+|/[^']+)$" (toString $recovery.source)) }}
 {{- fail "recovery.source must be \"data\", \"data-TIME\", s3://bucket/prefix, or the absolute path of an archive or a backup" }}
 {{- end }}
-{{- if not (and (kindIs "string" $recovery.incarnation) (regexMatch `^(([-a-z0-9]+/)?[0-9a-f]{16}[-.~0-9a-f]*)?$` (toString $recovery.incarnation))) }}
+{{- /* In a directory, the name starts with that of any member, URL-encoded. */}}
+{{- if not (and (kindIs "string" $recovery.incarnation) (regexMatch `^(([-\w.*+%]+/)?[0-9a-f]{16}[-.~0-9a-f]*)?$` (toString $recovery.incarnation))) }}
 {{- fail "recovery.incarnation must be a string, as shown by kvorum snapshot list: use --set-string" }}
 {{- end }}
 {{- if not (regexMatch `^( --to-revision=[1-9][0-9]*([+][0-9]+)?| --to-time=[-0-9]{10}T[0-9:.]+(Z|[-+][0-9:]+))?( --incarnation=\S+)?$` (include "kvorum.recoveryPoint" .)) }}
