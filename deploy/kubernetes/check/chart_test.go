@@ -81,9 +81,14 @@ func (i installed) Get(_ context.Context, name string, _ metav1.GetOptions, _ ..
 // For an upgrade, before is the installed StatefulSet.
 func render(t *testing.T, before *appsv1.StatefulSet, set values, extraAPIs ...string) (objects, error) {
 	t.Helper()
+	return renderRelease(t, "blue", before, set, extraAPIs...)
+}
+
+func renderRelease(t *testing.T, name string, before *appsv1.StatefulSet, set values, extraAPIs ...string) (objects, error) {
+	t.Helper()
 	chart, err := loader.Load("../kvorum")
 	check(t, err)
-	release := chartutil.ReleaseOptions{Name: "blue", Namespace: "prod", IsInstall: before == nil, IsUpgrade: before != nil}
+	release := chartutil.ReleaseOptions{Name: name, Namespace: "prod", IsInstall: before == nil, IsUpgrade: before != nil}
 	cluster := chartutil.DefaultCapabilities.Copy()
 	cluster.APIVersions = slices.Concat(cluster.APIVersions, extraAPIs)
 	all, err := chartutil.ToRenderValues(chart, set, release, cluster)
@@ -261,6 +266,16 @@ func TestMembersAreSpreadOverZones(t *testing.T) {
 	}
 }
 
+// Without the group, a new volume belongs to root, and a member cannot write to it.
+func TestPodsRunAsTheImagesUser(t *testing.T) {
+	found := mustRender(t, values{})
+
+	for _, pod := range []corev1.PodSpec{found.set.Spec.Template.Spec, found.removal.Spec.Template.Spec} {
+		security, id := pod.SecurityContext, new(int64(2379))
+		same(t, "IDs", []*int64{security.RunAsUser, security.RunAsGroup, security.FSGroup}, []*int64{id, id, id})
+	}
+}
+
 func TestOpenShiftAssignsTheIDs(t *testing.T) {
 	found, err := render(t, nil, values{}, "security.openshift.io/v1")
 	check(t, err)
@@ -269,6 +284,35 @@ func TestOpenShiftAssignsTheIDs(t *testing.T) {
 		security := pod.SecurityContext
 		same(t, "IDs", []*int64{security.RunAsUser, security.RunAsGroup, security.FSGroup}, make([]*int64, 3))
 		same(t, "non-root", *security.RunAsNonRoot, true)
+	}
+}
+
+// The image's working directory is closed to every user but 2379, and a container runtime can refuse to start in it.
+func TestAnyUserCanEnterTheWorkingDirectories(t *testing.T) {
+	found := mustRender(t, recovery("first", "blue-kvorum-1", "data"))
+	pod := found.set.Spec.Template.Spec
+
+	for _, container := range slices.Concat(pod.InitContainers, pod.Containers, found.removal.Spec.Template.Spec.Containers) {
+		isVolume := slices.ContainsFunc(container.VolumeMounts, func(m corev1.VolumeMount) bool { return m.MountPath == container.WorkingDir })
+		if container.WorkingDir != "/" && !isVolume {
+			t.Errorf("the working directory is %q", container.WorkingDir)
+		}
+	}
+}
+
+func TestReleaseNames(t *testing.T) {
+	for name, isAccepted := range map[string]bool{
+		"on":                               true, // a Boolean in YAML
+		strings.Repeat("a", 45):            true,
+		strings.Repeat("a", 46):            false,
+		strings.Repeat("a", 46) + "kvorum": true,
+		strings.Repeat("a", 47) + "kvorum": false,
+	} {
+		_, err := renderRelease(t, name, nil, values{})
+
+		if (err == nil) != isAccepted || err != nil && !strings.Contains(err.Error(), "shorter release name") {
+			t.Errorf("%s: %v", name, err)
+		}
 	}
 }
 

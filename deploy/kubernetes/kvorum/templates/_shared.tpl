@@ -51,7 +51,7 @@
 {{- /* The labels that select the pods of the members. */}}
 {{- define "kvorum.labels" -}}
 app.kubernetes.io/name: kvorum
-app.kubernetes.io/instance: {{ .Release.Name }}
+app.kubernetes.io/instance: {{ quote .Release.Name }}
 {{- end }}
 
 {{- /* Certificate volumes, and the variables that pass their paths and the user credentials to `kvorum server` and `kvorum ctl`.

@@ -21,6 +21,7 @@ spec:
       containers:
         - name: kvorum
           {{- include "kvorum.container" . | nindent 10 }}
+          workingDir: / # the image's is closed to the user that OpenShift assigns
           command:
             - bash
             - -c

@@ -5,6 +5,10 @@
 {{- $peers := include "kvorum.scheme" .Values.peerTlsSecret }}
 {{- $recovery := .Values.recovery }}
 
+{{- /* Kubernetes accepts a longer name, but then fails to create the pods, whose labels append a hash to it. */}}
+{{- if gt (len $name) 52 }}
+{{- fail (printf "the name %s exceeds the 52 characters that a StatefulSet can have: choose a shorter release name" $name) }}
+{{- end }}
 {{- if and $replicas (lt $replicas $initialMembers) }}
 {{- fail (printf "%d replicas are fewer than the %d initial members" $replicas $initialMembers) }}
 {{- end }}
