@@ -323,7 +323,7 @@ class PowerCutIT {
   }
 
   private static boolean isBase(File object) {
-    return object.getName().matches("\\d.*\\.db\\.\\w+\\.age");
+    return object.getName().matches("\\d.*\\.db(\\.zst)?\\.\\w+\\.age");
   }
 
   private static boolean endsAt(File object, long revision) {
