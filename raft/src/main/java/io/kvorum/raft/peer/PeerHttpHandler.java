@@ -85,7 +85,10 @@ final class PeerHttpHandler extends ChannelInboundHandlerAdapter {
           HttpResponseStatus.NOT_FOUND,
           "404 page not found\n",
           Map.of(CONTENT_TYPE, TEXT));
-      pendingConnection.reject("unknown HTTP path");
+      // Members routinely ask for what a peer has only in some states.
+      if (!PeerServer.HTTP_HOST.equals(request.headers().get(HttpHeaderNames.HOST))) {
+        pendingConnection.reject("unknown HTTP path");
+      }
     } else if (request.method().equals(HttpMethod.GET)) {
       respond(
           context,

@@ -42,6 +42,9 @@ import org.slf4j.LoggerFactory;
 /// Confined to the event loop, except for the known-peers file: identities are validated
 /// sequentially on the `peer-files` thread.
 public final class PeerServer implements AutoCloseable {
+  /// The `Host` header of a member's HTTP requests to its peers.
+  public static final String HTTP_HOST = "peer";
+
   private static final Logger LOG = LoggerFactory.getLogger(PeerServer.class);
 
   private final Context context;

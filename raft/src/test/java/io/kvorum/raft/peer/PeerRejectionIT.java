@@ -179,6 +179,16 @@ class PeerRejectionIT {
     assertRejected(raw, "unknown HTTP path");
   }
 
+  /// Every member that starts asks whether its peers are switching from etcd.
+  @Test
+  void httpGetOfAnAbsentPath_sentByAMember_returns404WithoutAWarning() throws Exception {
+    RawPeer raw = fixture.raw(server).write("GET /adoption HTTP/1.1\r\nHost: peer\r\n\r\n");
+
+    assertThat(raw.readToEof()).startsWith("HTTP/1.1 404");
+    assertThirdIsServed(); // by the same event loop, which has thus finished with the request
+    assertThat(lines.containing("rejected peer connection")).isEmpty();
+  }
+
   @Test
   void httpGetOfKnownPath_sent_succeeds() throws Exception {
     RawPeer raw = fixture.raw(server).write("GET /ver").write("sion?x HTTP/1.1\r\nHost: x\r\n\r\n");

@@ -2,6 +2,7 @@ package io.kvorum.server.transport.net;
 
 import io.kvorum.common.Threads;
 import io.kvorum.raft.peer.PeerAddress;
+import io.kvorum.raft.peer.PeerServer;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.transport.tls.Tls;
 import io.netty.bootstrap.Bootstrap;
@@ -161,7 +162,7 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
     HttpRequest request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, HttpMethod.GET, path);
     request
         .headers()
-        .set(HttpHeaderNames.HOST, "peer")
+        .set(HttpHeaderNames.HOST, PeerServer.HTTP_HOST)
         .set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
     channel
         .eventLoop()
