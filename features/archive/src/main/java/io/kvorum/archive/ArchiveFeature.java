@@ -181,7 +181,7 @@ public record ArchiveFeature(ArchiveProvider provider) implements Feature {
           : Optional.empty();
     } catch (IOException e) {
       throw new IOException(
-          "the archive cannot tell whether the cluster has been formed before: %s; to form an empty cluster regardless, %s"
+          "the archive cannot tell whether the cluster has been formed before: %s; correct that, and start again. Only if the cluster has never had data, you can instead %s"
               .formatted(ErrorMessages.of(e), override),
           e);
     }

@@ -132,8 +132,9 @@ final class Archiver {
   /// @param timeline the directory being written, or an empty string until one has been selected
   /// @param isRestorable whether a recent listing had a base and a chain up to the latest object,
   ///   all encrypted to this member's recipients, if it has any
-  /// @param ageMillis a restore would lose at most this much time. If the archive is not
-  ///   restorable, this is the time since this member became the writer
+  /// @param ageMillis a restore would lose at most this much time. While listings fail or are
+  ///   overdue, it counts from the last one at the latest. If no listing has found the archive
+  ///   restorable, or the last one has not, this is the time since this member became the writer
   /// @param revision the last revision in the segments, or 0
   record Status(
       String timeline,
@@ -153,8 +154,9 @@ final class Archiver {
   ///
   /// @param revision the last revision in the segments
   /// @param base the newest base
-  /// @param verifiedNanos when the timeline was last listed, or empty if that listing failed or
-  ///   showed that the latest point cannot be restored
+  /// @param verifiedNanos when the timeline was last listed, or empty if that listing showed that
+  ///   the latest point cannot be restored
+  /// @param hasListingFailed whether the latest attempt to list it again has failed
   /// @param checkInterval the time from that listing to the next
   /// @param caughtUpNanos the latest time at which the segments are known to have had all writes
   record Progress(
@@ -162,6 +164,7 @@ final class Archiver {
       Optional<Long> revision,
       Optional<Base> base,
       OptionalLong verifiedNanos,
+      boolean hasListingFailed,
       Duration checkInterval,
       OptionalLong caughtUpNanos) {}
 
@@ -264,16 +267,19 @@ final class Archiver {
   }
 
   private Status toStatus(Progress progress, long writerMillis) {
-    Duration maxAge = progress.checkInterval().plus(MAX_CHECK_DELAY);
-    boolean isRestorable =
-        progress.verifiedNanos().stream().anyMatch(nanos -> since(nanos).compareTo(maxAge) < 0)
-            && (progress.caughtUpNanos().isPresent() || !config.interval().isPositive());
+    boolean isRestorable = false;
     long ageMillis = writerMillis;
-    if (isRestorable) {
-      ageMillis =
+    if (progress.verifiedNanos().isPresent()
+        && (progress.caughtUpNanos().isPresent() || !config.interval().isPositive())) {
+      Duration sinceListing = since(progress.verifiedNanos().getAsLong());
+      isRestorable =
+          !progress.hasListingFailed()
+              && sinceListing.compareTo(progress.checkInterval().plus(MAX_CHECK_DELAY)) < 0;
+      long writtenMillis =
           progress.caughtUpNanos().isPresent()
               ? since(progress.caughtUpNanos().getAsLong()).toMillis()
               : Math.max(0, sources.clock().millis() - progress.base().orElseThrow().timeMillis());
+      ageMillis = isRestorable ? writtenMillis : Math.max(writtenMillis, sinceListing.toMillis());
     }
     return new Status(
         progress.timeline(),

@@ -141,11 +141,11 @@ final class BackupCheck {
   }
 
   private static String describeCoverage(HealthReport.Backups backups) {
-    return backups.getRestorable()
-        ? "A restore would lose %s of writes, and the latest base backup was taken %s ago."
-            .formatted(
-                duration(backups.getArchiveAgeMillis()), duration(backups.getBaseAgeMillis()))
-        : "";
+    if (!backups.getRestorable()) {
+      return backups.hasArchiveAgeMillis() ? "It cannot verify what a restore would lose." : "";
+    }
+    return "A restore would lose %s of writes, and the latest base backup was taken %s ago."
+        .formatted(duration(backups.getArchiveAgeMillis()), duration(backups.getBaseAgeMillis()));
   }
 
   private static void checkDownloads(ClusterReport cluster, Findings findings) {

@@ -428,6 +428,27 @@ class ArchiveIT implements ArchiveReader.Listener {
     assertThat(member.archiver.status().orElseThrow().ageMillis()).isGreaterThanOrEqualTo(10_000);
   }
 
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void outageOfAnyLength_afterALongTimeAsTheWriter_ageCoversTheOutageAndNotThatTime(long seed)
+      throws IOException {
+    var random = new SplittableRandom(seed);
+    ArchivedStore member = archiveRevisionsUpTo(3);
+    member.restart("", HOUR, HOUR);
+    member.run(200 + random.nextInt(200));
+    bucket.fault = Fault.UNREACHABLE;
+    member.put("k", "not archived");
+
+    for (int outage = 1, end = 100 + random.nextInt(100); outage <= end; outage++) {
+      member.run(1);
+
+      // The last listing can have been a minute before the outage.
+      assertThat(member.archiver.status().orElseThrow().ageMillis())
+          .isBetween(outage * 1_000L, (outage + 61) * 1_000L);
+    }
+    assertThat(member.archiver.status().orElseThrow().isRestorable()).isFalse();
+  }
+
   @Test
   void directoryDeleted_archiver_reportsItAndStartsOver() throws IOException {
     ArchivedStore member =

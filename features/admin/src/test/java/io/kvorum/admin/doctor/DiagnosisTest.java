@@ -822,6 +822,17 @@ class DiagnosisTest {
   }
 
   @Test
+  void writerCannotListTheBucket_diagnosed_saysThatTheLossIsUnknown() {
+    change(
+        3,
+        "backups { base_interval_millis: 3600000 archive_age_millis: 2592000000"
+            + " error: 'cannot list the archive: refused' }");
+
+    assertOnlyProblem(
+        WARNING, "backup", "refused. It cannot verify what a restore would lose.", "--archive");
+  }
+
+  @Test
   void noCompleteChainListed_diagnosed_isAWarning() {
     change(3, "backups { base_interval_millis: 3600000 archive_age_millis: 5000 }");
 
