@@ -58,6 +58,31 @@ test("the plots open with the load from before the console was opened", async ({
   await expect(region(page, "Write latency")).toContainText(/\d .?sp99 · .*s p50/);
 });
 
+test("a plot that changes its width cuts off no time label", async ({ page, ui }) => {
+  await ui.open("access");
+
+  const cutOff = await page.evaluate(async (root) => {
+    const { Plot } = await import(`${root}/components/plot.js`);
+    const { h, render } = await import(`${root}/vendor/preact.js`);
+    const box = document.body.appendChild(document.createElement("div"));
+    // The last label belongs at the very end of the axis.
+    const props = { times: [0, 60_000], series: [[1, 1]], format: String, minTop: 1 };
+    render(h(Plot, { ...props, onHover() {} }), box);
+    const canvas = /** @type {HTMLCanvasElement} */ (box.querySelector("canvas"));
+    const widths = [];
+    for (const width of [600, 300]) {
+      box.style.width = `${width}px`;
+      do await new Promise(requestAnimationFrame);
+      while (canvas.width !== width);
+      const corner = canvas.getContext("2d")?.getImageData(width - 6, canvas.height - 24, 6, 24);
+      if (corner?.data.some(Boolean)) widths.push(width);
+    }
+    return widths;
+  }, "/ui");
+
+  expect(cutOff).toEqual([]);
+});
+
 test("every page says that writes are rejected, or that a member is down", async ({
   page,
   ui,

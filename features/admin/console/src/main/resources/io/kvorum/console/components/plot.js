@@ -83,11 +83,13 @@ function options({ series, format, minTop, binary, onHover }, container) {
         space: 64,
         incrs: TIME_STEPS_MILLIS,
         grid: { show: false },
-        // A label at the right edge would be cut off.
-        values: (plot, times) =>
-          times.map((time) =>
-            plot.valToPos(time, "x") < plot.over.clientWidth - 20 ? formatClock(time) : "",
-          ),
+        // A label at the right edge would be cut off. During a resize, the elements still have the old width.
+        values: (plot, times) => {
+          const edge = plot.valToPos(plot.scales.x.max ?? 0, "x");
+          return times.map((time) =>
+            plot.valToPos(time, "x") < edge - 20 ? formatClock(time) : "",
+          );
+        },
       },
       {
         ...axis,
