@@ -14,12 +14,19 @@ const THEMES = /** @type {const} */ (["dark", "light"]);
 
 /** Returns `$CHROMIUM`, or else the system's Chromium, so that Playwright downloads no browser. */
 export function chromiumPath() {
-  const candidates = (process.env.PATH ?? "")
+  return process.env.CHROMIUM ?? findProgram(["chromium", "chromium-browser", "google-chrome"]);
+}
+
+/**
+ * Returns the first of these programs on the `PATH`.
+ *
+ * @param {string[]} names
+ */
+export function findProgram(names) {
+  return (process.env.PATH ?? "")
     .split(delimiter)
-    .flatMap((directory) =>
-      ["chromium", "chromium-browser", "google-chrome"].map((name) => join(directory, name)),
-    );
-  return process.env.CHROMIUM ?? candidates.find((path) => existsSync(path));
+    .flatMap((directory) => names.map((name) => join(directory, name)))
+    .find((path) => existsSync(path));
 }
 
 /**

@@ -5,12 +5,9 @@ import { ConsolePage } from "./console-page.js";
 export { expect };
 export { expectAccessible, expectFitsPhone, saveScreenshots } from "./browser.js";
 
-/**
- * Adds the fixtures `cluster`, which all tests share and each finds empty, and `ui`, which fails
- * the test if the browser reports an error.
- */
-export const test = base.extend(
-  /** @type {import("@playwright/test").Fixtures<{ ui: ConsolePage }, { cluster: Cluster }, import("@playwright/test").PlaywrightTestArgs>} */ ({
+/** Adds the fixture `cluster`, which all tests of a worker share. */
+export const clusterTest = base.extend(
+  /** @type {import("@playwright/test").Fixtures<{}, { cluster: Cluster }>} */ ({
     cluster: [
       async ({}, use) => {
         const cluster = await Cluster.start();
@@ -19,6 +16,12 @@ export const test = base.extend(
       },
       { scope: "worker", timeout: 150_000 },
     ],
+  }),
+);
+
+/** Adds the fixture `ui`, which empties the cluster, and fails the test if Chromium reports an error. */
+export const test = clusterTest.extend(
+  /** @type {import("@playwright/test").Fixtures<{ ui: ConsolePage }, {}, import("@playwright/test").PlaywrightTestArgs, { cluster: Cluster }>} */ ({
     ui: [
       async ({ page, cluster }, use) => {
         await cluster.reset();
