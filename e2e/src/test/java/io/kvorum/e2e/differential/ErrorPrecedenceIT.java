@@ -101,9 +101,21 @@ class ErrorPrecedenceIT {
   void everyRpc_withAnyCredentialsAndAlarm_returnsSameErrorAsEtcd() throws Exception {
     try (ServerPair pair = ServerPair.startForAuth("simple")) {
       Outcomes expected = new CredentialsMatrix(pair.reference().channel()).run();
+      putDenialsBeforeAlarms(expected);
 
       new CredentialsMatrix(pair.subject().channel()).run().assertSameAs(expected);
     }
+  }
+
+  /// Unlike etcd, Kvorum denies a write before it looks at an alarm (reference/etcd.md). It must
+  /// then return what etcd does without the alarm.
+  private static void putDenialsBeforeAlarms(Outcomes etcd) {
+    etcd.replaceAll((input, outcome) -> {
+      String withoutAlarm = etcd.get(input.replaceFirst("^(NOSPACE|CORRUPT) ", "NONE "));
+      boolean isBlocked = outcome.matches(".*(database space exceeded|corrupt cluster)");
+      boolean isDenied = withoutAlarm.matches(".*(permission denied|user name is empty)");
+      return isBlocked && isDenied ? withoutAlarm : outcome;
+    });
   }
 
   private static LeaseGrantRequest grant(long id, long seconds) {

@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BinaryOperator;
 
 /// What one server did in each case of a generated comparison.
 final class Outcomes {
@@ -13,6 +14,15 @@ final class Outcomes {
 
   void put(String input, String outcome) {
     byCase.put(input, outcome);
+  }
+
+  String get(String input) {
+    return Objects.requireNonNull(byCase.get(input), input);
+  }
+
+  /// Replaces each outcome with what `replacement` returns for its case and for it.
+  void replaceAll(BinaryOperator<String> replacement) {
+    byCase.replaceAll(replacement);
   }
 
   /// Fails with one line for each case that differs.

@@ -78,7 +78,8 @@ class EtcdRollbackIT {
           List.of(etcdctl, "--endpoints=" + member.endpoint(), "snapshot", "save", backup));
       member.kill();
       List<String> restore = ServerKind.snapshotCommand("restore");
-      restore.addAll(List.of(backup, "--data-dir=" + restored.resolve("default.etcd")));
+      restore.addAll(
+          List.of(backup, "--bump-revision=0", "--data-dir=" + restored.resolve("default.etcd")));
       Processes.run(restore);
 
       assertEtcdFailsToStart(directory);

@@ -47,7 +47,7 @@ class FileModesIT {
     return command;
   }
 
-  /// Runs a member that creates every kind of file under `created`, and returns its first backup.
+  /// Runs a member that creates every kind of file under `created`, and returns its archive.
   private Path serve(List<String> program, Path created) throws Exception {
     Path socket = directory.resolve("socket");
     Path backups = created.resolve("backups/new");
@@ -77,9 +77,7 @@ class FileModesIT {
       assertThat(mode(socket)).as("socket is group-writable").matches("rwx.wx...");
       var _ = server.terminate();
     }
-    try (Stream<Path> files = Files.walk(backups)) {
-      return files.filter(file -> file.toString().endsWith(".db")).findAny().orElseThrow();
-    }
+    return backups;
   }
 
   private static String mode(Path path) throws IOException {
@@ -102,14 +100,14 @@ class FileModesIT {
   void launcherWithPermissiveUmask_servesAndRestores_everythingIsPrivate() throws Exception {
     Path created = directory.resolve("created");
 
-    Path backup = serve(launcher("002", "server"), created);
+    Path archive = serve(launcher("002", "server"), created);
     Process restore =
         new ProcessBuilder(
                 launcher(
                     "002",
                     "snapshot",
                     "restore",
-                    backup.toString(),
+                    archive.toString(),
                     "--data-dir=" + created.resolve("restored/data"),
                     "--wal-dir=" + created.resolve("restored-wal/new")))
             .redirectErrorStream(true)
