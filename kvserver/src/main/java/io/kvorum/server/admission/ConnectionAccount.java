@@ -18,6 +18,7 @@ public final class ConnectionAccount {
   private volatile boolean hasMadeCall;
   private volatile boolean isEstablished;
   private volatile boolean isClosed;
+  private volatile boolean isDisconnected;
 
   @GuardedBy("this")
   private final Usage usage = new Usage();
@@ -222,8 +223,14 @@ public final class ConnectionAccount {
     return isClosed;
   }
 
-  /// Releases the connection's slot. Its memory stays charged until it is freed.
+  /// Returns whether nothing can reach the client anymore. After an eviction, that takes a moment.
+  public boolean isDisconnected() {
+    return isDisconnected;
+  }
+
+  /// Releases the slot of a connection that has ended. Its memory stays charged until it is freed.
   public void close() {
+    isDisconnected = true;
     ledger.close(this);
   }
 

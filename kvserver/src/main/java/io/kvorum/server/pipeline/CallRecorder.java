@@ -4,7 +4,6 @@ import org.jspecify.annotations.Nullable;
 
 /// Records the `grpc_server_*` metrics for all services (spec/operations.md §3). Decouples the
 /// metrics implementation from gRPC and the services.
-
 @FunctionalInterface
 public interface CallRecorder {
 

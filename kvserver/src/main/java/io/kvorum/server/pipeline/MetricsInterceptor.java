@@ -160,7 +160,9 @@ final class MetricsInterceptor implements ServerInterceptor {
 
     @Override
     public void close(Status status, Metadata trailers) {
-      recordCompletion(status.getCode());
+      // gRPC learns a little later that a client has hung up, and a response fails meanwhile.
+      boolean isAbandoned = !status.isOk() && account.connection().isDisconnected();
+      recordCompletion(isAbandoned ? Status.Code.CANCELLED : status.getCode());
       super.close(status, trailers);
     }
 

@@ -4,13 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
-import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
-import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.RangeRequest;
-import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.server.rpc.RpcTable;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -116,33 +113,5 @@ class CallValidationInterceptorTest {
         });
     assertThat(reached[0]).isNotEqualTo(call.status.isPresent());
     return call.status;
-  }
-
-  private static final class RecordingServerCall extends ServerCall<RangeRequest, RangeResponse> {
-    private Optional<Status> status = Optional.empty();
-
-    @Override
-    public void close(Status closed, Metadata trailers) {
-      status = Optional.of(closed);
-    }
-
-    @Override
-    public MethodDescriptor<RangeRequest, RangeResponse> getMethodDescriptor() {
-      return KVGrpc.getRangeMethod();
-    }
-
-    @Override
-    public void request(int numMessages) {}
-
-    @Override
-    public void sendHeaders(Metadata headers) {}
-
-    @Override
-    public void sendMessage(RangeResponse message) {}
-
-    @Override
-    public boolean isCancelled() {
-      return false;
-    }
   }
 }
