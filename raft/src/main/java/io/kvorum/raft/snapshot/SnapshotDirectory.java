@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.ToLongFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -41,9 +42,11 @@ public final class SnapshotDirectory {
 
   private final Path root;
   private final SyncMode syncMode;
+  private final ToLongFunction<Path> usableBytes;
   private final DirectoryPin pin;
 
-  private SnapshotDirectory(Path root, SyncMode syncMode) {
+  private SnapshotDirectory(Path root, SyncMode syncMode, ToLongFunction<Path> usableBytes) {
+    this.usableBytes = usableBytes;
     this.root = root;
     this.syncMode = syncMode;
     this.pin = new DirectoryPin(root.resolveSibling("")); // the parent, which has open files
@@ -57,8 +60,13 @@ public final class SnapshotDirectory {
 
   /// Like [#open(Path)]. With [SyncMode#NEVER], received snapshots are not synced.
   public static SnapshotDirectory open(Path root, SyncMode syncMode) throws IOException {
+    return open(root, syncMode, FileOperations::usableBytes);
+  }
+
+  static SnapshotDirectory open(Path root, SyncMode syncMode, ToLongFunction<Path> usableBytes)
+      throws IOException {
     DirectoryFiles.openDirectory(root, syncMode).forceDirectory();
-    SnapshotDirectory snapshots = new SnapshotDirectory(root, syncMode);
+    SnapshotDirectory snapshots = new SnapshotDirectory(root, syncMode, usableBytes);
     for (String name : snapshots.listFileNames()) {
       if (name.startsWith(OUTGOING)) {
         FileOperations.deleteTree(root.resolve(name));
@@ -135,7 +143,7 @@ public final class SnapshotDirectory {
 
   /// The free space available, in bytes, or [Long#MAX_VALUE] if it is unknown.
   long usableBytes() {
-    return FileOperations.usableBytes(root);
+    return usableBytes.applyAsLong(root);
   }
 
   /// Durably marks the incoming snapshot as complete. Its files must already be durable, and no

@@ -214,10 +214,17 @@ public final class SnapshotReceiver implements SnapshotConnectionHandler, AutoCl
     try {
       setProgress(Phase.RECEIVING, begin, files.missingBytes());
       connection.send(files.progress());
+      long unwrittenBytes = files.missingBytes();
       while (!files.hasAllBytes()) {
         switch (connection.receive()) {
           case Chunk chunk -> {
+            // The log and the store share the disk, and a write that fails would stop the member.
+            // The sender's next offer is rejected, which makes room.
+            if (unwrittenBytes > directory.usableBytes()) {
+              throw new IOException("the disk no longer has room for the rest of the snapshot");
+            }
             files.write(chunk);
+            unwrittenBytes -= chunk.bytes().size();
             progress = progress.map(earlier -> earlier.plus(chunk.bytes().size()));
           }
           case FileEnd end -> files.finishFile(end);

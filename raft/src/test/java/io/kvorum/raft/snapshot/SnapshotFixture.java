@@ -2,12 +2,14 @@ package io.kvorum.raft.snapshot;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.common.FileOperations;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.Ready.SnapshotRequest;
 import io.kvorum.raft.SnapshotMetadata;
+import io.kvorum.raft.log.LogOptions.SyncMode;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import java.io.IOException;
@@ -27,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /// Member 1 sends its state machine's state to member 2 over a network supplied by the test.
@@ -59,6 +62,7 @@ public final class SnapshotFixture implements AutoCloseable {
 
   final BlockingQueue<Delivery> results = new LinkedBlockingQueue<>();
   volatile boolean isCoreBusy;
+  volatile ToLongFunction<Path> receiverSpace = FileOperations::usableBytes;
   private final Semaphore timeouts = new Semaphore(0);
   volatile boolean isReceiverUp = true;
   volatile boolean isWorthResuming = true;
@@ -72,7 +76,11 @@ public final class SnapshotFixture implements AutoCloseable {
   SnapshotFixture(Path directory, SnapshotConnector network, SnapshotLimits limits)
       throws IOException {
     senderDirectory = SnapshotDirectory.open(directory.resolve("sender"));
-    receiverDirectory = SnapshotDirectory.open(directory.resolve("receiver"));
+    receiverDirectory =
+        SnapshotDirectory.open(
+            directory.resolve("receiver"),
+            SyncMode.ALWAYS,
+            path -> receiverSpace.applyAsLong(path));
     receiver = newReceiver(receiverDirectory);
     outgoing =
         new OutgoingSnapshotRegistry(

@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests sender and receiver over fault-injecting connections (raft-S2, raft-S3, raft-S8, raft-S9).
 class SnapshotStreamTest {
@@ -369,6 +371,23 @@ class SnapshotStreamTest {
     assertThat(fixture.receiver.progress().map(SnapshotProgress::phase)).contains(Phase.NO_SPACE);
     fixture.receiverState.marker = markerOf(9);
     assertThat(fixture.receiver.progress()).isEmpty();
+  }
+
+  /// raft-S14. The disk is asked for the offer, and then for each of the four chunks.
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3, 4})
+  void othersTakeTheSpace_beforeAnyChunk_transferPausesUntilThereIsRoom(int chunk)
+      throws Exception {
+    AtomicInteger asked = new AtomicInteger();
+    fixture.receiverSpace = _ -> asked.getAndIncrement() < chunk ? 257 : 6;
+
+    assertThat(fixture.deliver()).isEqualTo(Delivery.FAILED);
+    assertThat(fixture.deliver()).isEqualTo(Delivery.FAILED);
+    assertThat(fixture.receiver.progress().map(SnapshotProgress::phase)).contains(Phase.NO_SPACE);
+
+    fixture.receiverSpace = _ -> 257;
+    assertThat(fixture.deliver()).isEqualTo(Delivery.DELIVERED);
+    fixture.assertDelivered();
   }
 
   @Test
