@@ -514,7 +514,9 @@ class BucketArchiveIT {
     ClusterMember member =
         start(1, archive.toString(), "--archive-base-interval=1s", "--archive-min-age=0").member(0);
 
-    var _ = put(member, "key", ByteString.copyFrom(new byte[1 << 20]));
+    byte[] value = new byte[1 << 20];
+    new Random(1).nextBytes(value); // bases are compressed
+    var _ = put(member, "key", ByteString.copyFrom(value));
 
     await("a failure").until(() -> member.countLogLines("failed to write to the archive") > 0);
     assertThat(succeeded(snapshot("list", archive))).contains("restore revision 1 (");
