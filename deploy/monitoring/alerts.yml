@@ -52,7 +52,8 @@ groups:
           runbook: docs/operate/runbooks.md#no-leader-or-no-quorum
 
       - alert: KvorumLeaderChanges
-        expr: max without (instance, pod) (increase(etcd_server_leader_changes_seen_total[15m])) >= 4
+        # As in etcd, the counter includes the first leader that a member sees after each start.
+        expr: max without (instance, pod) (increase(etcd_server_leader_changes_seen_total[15m]) - changes(process_start_time_seconds[15m])) >= 4
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -30,6 +30,10 @@ tests:
       - {series: 'etcd_server_has_leader{instance="led"}', values: '1x90'}
       - {series: 'etcd_server_leader_changes_seen_total{job="restless", instance="n1"}', values: '0+0.3x90'}
       - {series: 'etcd_server_leader_changes_seen_total{job="calm", instance="n1"}', values: '0+0.2x90'}
+      - {series: 'etcd_server_leader_changes_seen_total{job="rolling-upgrade", instance="n1"}', values: '5x79 1 2 3 4x7'}
+      - {series: 'process_start_time_seconds{job="restless", instance="n1"}', values: '0x90'}
+      - {series: 'process_start_time_seconds{job="calm", instance="n1"}', values: '0x90'}
+      - {series: 'process_start_time_seconds{job="rolling-upgrade", instance="n1"}', values: '0x79 4800x10'}
       - {series: 'etcd_network_active_peers{instance="cut-off", Remote="b"}', values: '0x90'}
       - {series: 'etcd_network_known_peers{instance="cut-off", Remote="b"}', values: '1x90'}
       - {series: 'etcd_network_active_peers{instance="one-is-removed", Remote="b"}', values: '0x90'}
