@@ -44,10 +44,6 @@ final class Meter implements AutoCloseable {
     this.unit = unit;
   }
 
-  Unit unit() {
-    return unit;
-  }
-
   /// Returns the command that starts a member with a [MeterAgent].
   ///
   /// @param directory receives the agent's jar

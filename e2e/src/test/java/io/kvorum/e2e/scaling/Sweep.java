@@ -27,10 +27,6 @@ import java.util.Map;
 /// event loop's allowance also grows with those. And since a member has background work, and may
 /// fill a cache or clean up after an earlier request, the work of a probe is the least of several
 /// runs.
-///
-/// The CPU time for a byte of a response depends on the machine, so a fixed price would assert its
-/// speed. If a request has a large response at both sizes, the rule therefore applies to each byte:
-/// it may cost at most twice what it cost at the first size.
 final class Sweep {
   private static final int RUNS_AT_FIRST_SIZE = 2;
   private static final int MAX_RUNS_AT_SECOND_SIZE = 5;
@@ -38,9 +34,6 @@ final class Sweep {
   /// A long read returns to the event loop between its steps. That is paid for, as long as the
   /// steps themselves, which the pools charge to the client, take this many times as much work.
   private static final int POOL_WORK_PER_LOOP_WORK = 20;
-
-  /// In a smaller response, the fixed cost of the request would inflate that of a byte.
-  private static final int LARGE_RESPONSE_BYTES = 256 << 10;
 
   /// Netty's table of a connection's streams uses linear probing, so even a well-behaved client's
   /// lookups occasionally pass all its streams, at about a nanosecond each. This is a known limit
@@ -79,14 +72,8 @@ final class Sweep {
   }
 
   private enum Kind {
-    REQUEST(2),
-    BATCH(8);
-
-    final int growth;
-
-    Kind(int growth) {
-      this.growth = growth;
-    }
+    REQUEST,
+    BATCH
   }
 
   private interface Step {
@@ -228,28 +215,15 @@ final class Sweep {
     return place.contains("client-");
   }
 
-  /// Returns the work that the growth of the response justifies.
-  private long forResponse(String place, Kind kind, Work first, Work second) {
-    if (meter.unit() == Meter.Unit.CPU_NANOS
-        && kind == Kind.REQUEST
-        && first.responseBytes() >= LARGE_RESPONSE_BYTES) {
-      long addedBytes = Math.max(0, second.responseBytes() - first.responseBytes());
-      return kind.growth * first.at(place) * addedBytes / first.responseBytes();
-    }
-    return Math.max(0, second.responseBytes() - kind.growth * first.responseBytes())
-        * scale.workPerByte();
-  }
-
   private List<String> excess(String name, Kind kind, Work first, Work second) {
+    int growth = kind == Kind.REQUEST ? 2 : 8;
     long noise = kind == Kind.REQUEST ? scale.requestNoise() : scale.batchNoise();
-    long pools = second.onPools() / POOL_WORK_PER_LOOP_WORK;
+    long paidBytes = Math.max(0, second.responseBytes() - growth * first.responseBytes());
+    long paid = paidBytes * scale.workPerByte() + second.onPools() / POOL_WORK_PER_LOOP_WORK;
     return second.byPlace().keySet().stream()
         .filter(place -> !isPool(place) && !place.startsWith(STREAM_TABLE))
         .filter(place ->
-            second.at(place)
-                > kind.growth * first.at(place)
-                    + noise
-                    + (isEventLoop(place) ? forResponse(place, kind, first, second) + pools : 0))
+            second.at(place) > growth * first.at(place) + noise + (isEventLoop(place) ? paid : 0))
         .sorted()
         .map(
             place -> "%s: %s: %,d -> %,d".formatted(name, place, first.at(place), second.at(place)))
