@@ -4,6 +4,7 @@ import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -13,14 +14,14 @@ class KeyOrderTest {
   @Test
   void keysWithCommonPrefix_compared_areInUnsignedByteOrder() {
     for (int round = 0; round < 20_000; round++) {
-      ByteString start = bytes(random.nextInt(20));
+      ByteString start = bytes(random.nextInt(40));
       ByteString left = start.concat(bytes(random.nextInt(3)));
       ByteString right = start.concat(bytes(random.nextInt(3)));
 
       assertThat(Integer.signum(KEY_ORDER.compare(left, right)))
           .as("%s and %s", left, right)
           .isEqualTo(
-              Integer.signum(ByteString.unsignedLexicographicalComparator().compare(left, right)));
+              Integer.signum(Arrays.compareUnsigned(left.toByteArray(), right.toByteArray())));
     }
   }
 

@@ -2,7 +2,10 @@ package io.kvorum.mvcc.watch;
 
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /// Matches events against a watcher index and batches them per watcher.
 ///
@@ -19,8 +22,6 @@ final class EventMatcher {
   private final Map<Watcher, WatchEventBatch> batches = new LinkedHashMap<>();
   private long lookupCount;
   private long matchCount;
-  private int rangesOfEvent;
-  private int unchargedMatches; // the cost of finding the current range
 
   /// Selects which matching watchers receive events.
   interface Filter {
@@ -38,8 +39,9 @@ final class EventMatcher {
   /// Matches the block's events while there have been fewer than `maxMatches`. Returns whether that
   /// was all of them. If not, the batches are incomplete, and must not be sent.
   boolean tryAdd(RevisionBlock block, long maxMatches) {
-    for (EncodedEvent event : block.events()) {
-      if (matchCount >= maxMatches || !tryAdd(event, block.revision(), maxMatches)) {
+    List<EncodedEvent> events = block.events();
+    for (int i = 0; i < events.size(); i++) {
+      if (matchCount >= maxMatches || !tryAdd(events.get(i), block.revision(), maxMatches)) {
         return false;
       }
     }
@@ -52,25 +54,41 @@ final class EventMatcher {
 
   private boolean tryAdd(EncodedEvent event, long revision, long maxMatches) {
     lookupCount++;
-    rangesOfEvent = 0;
-    return index.findLists(
-        event.key(),
-        watchers -> {
-          if (matchCount >= maxMatches) {
-            return false;
-          }
-          unchargedMatches = ++rangesOfEvent > FREE_RANGES_PER_EVENT ? MATCHES_PER_RANGE : 0;
-          watchers.forEach(watcher -> offer(watcher, event, revision));
-          return true;
-        });
+    return index.findLists(event.key(), new Lookup(event, revision, maxMatches));
   }
 
-  private void offer(Watcher watcher, EncodedEvent event, long revision) {
-    int cost = 1 + unchargedMatches;
-    unchargedMatches = 0;
-    matchCount += cost;
-    if (filter.accepts(watcher, cost) && watcher.matches(event, revision)) {
-      batches.computeIfAbsent(watcher, WatchEventBatch::new).add(event, revision);
+  /// Offers one event to the watchers of each key and range that the index finds for it.
+  private final class Lookup implements Predicate<WatcherList>, Consumer<Watcher> {
+    private final EncodedEvent event;
+    private final long revision;
+    private final long maxMatches;
+    private int rangeCount;
+    private int unchargedMatches; // the cost of finding the current range
+
+    Lookup(EncodedEvent event, long revision, long maxMatches) {
+      this.event = event;
+      this.revision = revision;
+      this.maxMatches = maxMatches;
+    }
+
+    @Override
+    public boolean test(WatcherList watchers) {
+      if (matchCount >= maxMatches) {
+        return false;
+      }
+      unchargedMatches = ++rangeCount > FREE_RANGES_PER_EVENT ? MATCHES_PER_RANGE : 0;
+      watchers.forEach(this);
+      return true;
+    }
+
+    @Override
+    public void accept(Watcher watcher) {
+      int cost = 1 + unchargedMatches;
+      unchargedMatches = 0;
+      matchCount += cost;
+      if (filter.accepts(watcher, cost) && watcher.matches(event, revision)) {
+        batches.computeIfAbsent(watcher, WatchEventBatch::new).add(event, revision);
+      }
     }
   }
 

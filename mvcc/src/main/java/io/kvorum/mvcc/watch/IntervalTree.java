@@ -76,7 +76,8 @@ final class IntervalTree {
   }
 
   private static boolean find(@Nullable Node node, ByteString key, Predicate<WatcherList> action) {
-    if (node == null || !mayEndAfter(node.maxEnd, key)) {
+    // A leaf's maximum is its own end, which is compared below.
+    if (node == null || (node.height > 1 && !mayEndAfter(node.maxEnd, key))) {
       return true;
     }
     if (!find(node.left, key, action)) {

@@ -7,6 +7,7 @@ import java.util.List;
 final class WatchEventBatch {
   private final Watcher watcher;
   private final List<EncodedEvent> events;
+  private long eventBytes;
   private long lastRevision;
 
   WatchEventBatch(Watcher watcher) {
@@ -17,11 +18,14 @@ final class WatchEventBatch {
   WatchEventBatch(Watcher watcher, List<EncodedEvent> events, long revision) {
     this.watcher = watcher;
     this.events = events;
+    this.eventBytes = EncodedEvent.totalSize(events, watcher.recipient().withPrevKv());
     this.lastRevision = revision;
   }
 
   void add(EncodedEvent event, long revision) {
-    events.add(watcher.visiblePart(event, revision));
+    EncodedEvent visible = watcher.visiblePart(event, revision);
+    events.add(visible);
+    eventBytes += visible.elementSize(watcher.recipient().withPrevKv());
     lastRevision = revision;
   }
 
@@ -35,7 +39,7 @@ final class WatchEventBatch {
 
   /// Returns the serialized size of the events in a response.
   long eventBytes() {
-    return EncodedEvent.totalSize(events, watcher.recipient().withPrevKv());
+    return eventBytes;
   }
 
   long lastRevision() {

@@ -77,8 +77,8 @@ final class SharedEvents {
   ///
   /// @param memory granted for the copy, which takes it over
   Reader create(Batch batch, Reservation memory, CallAccount call, Runnable onPreempted) {
-    WatchFrame frame = toFrame(batch);
-    ByteBuf bytes = NetworkBuffers.encodeToShare(frame.eventBytes(), frame::writeEvents);
+    ByteBuf bytes =
+        NetworkBuffers.encodeToShare(Math.toIntExact(batch.bytes()), toFrame(batch)::writeEvents);
     Copy copy = new Copy(Key.of(batch), bytes, memory);
     synchronized (this) {
       Reader first = new Reader(copy, call, onPreempted);
