@@ -3,6 +3,7 @@ package io.kvorum.simulation;
 import static io.kvorum.simulation.check.Violation.Guarantee.CATCH_UP;
 import static io.kvorum.simulation.check.Violation.Guarantee.EQUAL_REPLICAS;
 import static io.kvorum.simulation.check.Violation.Guarantee.LIVENESS;
+import static io.kvorum.simulation.check.Violation.Guarantee.STRICT_SERIALIZABILITY;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.StoreOptions;
@@ -22,10 +23,12 @@ import io.kvorum.replica.data.LogRetentionLimits;
 import io.kvorum.server.ServerHooks;
 import io.kvorum.simulation.machine.Scheduler;
 import io.kvorum.simulation.machine.SimulatedNetwork;
+import io.kvorum.simulation.machine.SimulatedProcess;
 import io.kvorum.simulation.machine.Timeline;
 import io.kvorum.simulation.workload.Client;
 import java.io.PrintStream;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -34,7 +37,8 @@ import java.util.function.BooleanSupplier;
 /// (decision 10). The members run their own rules for retention and room, with sizes in kilobytes.
 ///
 /// The follower first misses less than the store's size, and must need no snapshot, however long it
-/// is away. It then misses more, and returns to an [Obstacle]. No write may fail at any time.
+/// is away. It then misses more, and returns to an [Obstacle]. No write to another member may fail
+/// at any time.
 final class CatchUpSimulation {
   private static final long MAX_EVENTS = 20_000_000;
   private static final Duration MAX_WAIT = Duration.ofMinutes(2);
@@ -53,6 +57,9 @@ final class CatchUpSimulation {
 
   private static final long FLOOD_BYTES = 7 << 20;
 
+  /// The prefix of the keys that are written only once.
+  private static final ByteString ONCE = ByteString.copyFromUtf8("k-once");
+
   private enum Obstacle {
     /// Several times the store's size is written during the transfer, and the follower then replays
     /// only somewhat faster than the writes. It must need just that one snapshot.
@@ -60,7 +67,10 @@ final class CatchUpSimulation {
     /// More is written during the transfer than the other members' disks can hold.
     SMALL_DISKS_AT_THE_OTHERS,
     /// The follower has room for the store, but not for the undo window.
-    SMALL_DISK_AT_THE_FOLLOWER
+    SMALL_DISK_AT_THE_FOLLOWER,
+    /// The follower forwards writes during the transfer, and cannot tell which of them its snapshot
+    /// includes. None may be applied twice.
+    WRITES_AT_THE_FOLLOWER
   }
 
   private final Scheduler scheduler = Scheduler.current();
@@ -112,11 +122,11 @@ final class CatchUpSimulation {
     missLessThanTheStore();
 
     scheduler.timeline().record(obstacle.toString(), follower::toString);
-    stopFollower();
     switch (obstacle) {
       case TRANSFER_OUTLASTS_LOG -> returnOverSlowLink();
       case SMALL_DISKS_AT_THE_OTHERS -> returnToSmallDisks();
       case SMALL_DISK_AT_THE_FOLLOWER -> returnWithSmallDisk();
+      case WRITES_AT_THE_FOLLOWER -> returnToWrites();
     }
     awaitCaughtUp();
     CATCH_UP.check(snapshots() > 0, "the log was kept although it exceeded the store");
@@ -146,6 +156,7 @@ final class CatchUpSimulation {
 
   /// Only the sender knows of the transfer, so another leader may need another one.
   private void returnOverSlowLink() {
+    stopFollower();
     write(3 * storeBytes());
     long term = term();
     startTransferThatOutlasts(scheduler.logUniform(3, 6) * storeBytes());
@@ -159,6 +170,7 @@ final class CatchUpSimulation {
   }
 
   private void returnToSmallDisks() {
+    stopFollower();
     others.forEach(node -> node.host().disk().shrinkUntilFree(SMALL_DISK_BYTES));
     write(3 * storeBytes());
     startTransferThatOutlasts(FLOOD_BYTES);
@@ -166,9 +178,44 @@ final class CatchUpSimulation {
   }
 
   private void returnWithSmallDisk() {
+    stopFollower();
     follower.host().disk().shrinkUntilFree(SMALL_DISK_BYTES / 2);
     write(SMALL_DISK_BYTES * 3 / 4);
     start(follower);
+  }
+
+  /// The follower is cut off instead of stopped, so that it still accepts requests when it returns.
+  private void returnToWrites() {
+    for (Node node : others) {
+      cluster.network().block(follower.host(), node.host());
+      cluster.network().block(node.host(), follower.host());
+    }
+    write(3 * storeBytes());
+    follower.host().limitBandwidth(storeBytes()); // for a transfer of a second or more
+    cluster.network().unblockAll();
+    List<Thread> writers = new ArrayList<>();
+    long deadlineNanos = scheduler.nowNanos() + MAX_WAIT.toNanos();
+    while (snapshots() == 0 && scheduler.nowNanos() < deadlineNanos) {
+      PutRequest request =
+          PutRequest.newBuilder()
+              .setKey(ONCE.concat(ByteString.copyFromUtf8("-" + writers.size())))
+              .build();
+      writers.add(
+          SimulatedProcess.current()
+              .start("put", () -> client.call(follower.host(), KVGrpc.getPutMethod(), request)));
+      scheduler.sleepMillis(10, 100);
+    }
+    LIVENESS.check(
+        scheduler.await(MAX_WAIT, () -> writers.stream().noneMatch(Thread::isAlive)),
+        "a write to %s never ends",
+        follower);
+    awaitCaughtUp();
+    List<KeyValue> written =
+        read(follower).stream().filter(kv -> kv.getKey().startsWith(ONCE)).toList();
+    for (KeyValue kv : written) {
+      STRICT_SERIALIZABILITY.check(
+          kv.getVersion() == 1, "the put of %s was applied twice", kv.getKey().toStringUtf8());
+    }
   }
 
   /// Starts the follower on a link so slow that its snapshot, which is at least as large as the

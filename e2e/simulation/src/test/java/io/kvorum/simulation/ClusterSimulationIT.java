@@ -68,11 +68,10 @@ class ClusterSimulationIT {
     assertThat(lastTrace("--absence", "--seeds", IS_EXHAUSTIVE ? "30" : "3")).isNotEmpty();
   }
 
-  /// Three consecutive seeds have one obstacle each.
+  /// Four consecutive seeds have one obstacle each.
   @Test
-  void followerIsAway_returnsOverASlowLinkOrWithSmallDisks_catchesUpByTheCheapestWay()
-      throws Exception {
-    assertThat(lastTrace("--catch-up", "--seeds", IS_EXHAUSTIVE ? "30" : "3")).isNotEmpty();
+  void followerIsAway_returnsToAnObstacle_catchesUpByTheCheapestWay() throws Exception {
+    assertThat(lastTrace("--catch-up", "--seeds", IS_EXHAUSTIVE ? "40" : "4")).isNotEmpty();
   }
 
   private String lastTrace(String... arguments) throws IOException, InterruptedException {
