@@ -54,16 +54,21 @@ final class SyntheticController {
     }
     if (updates % UPDATES_PER_LIST == 0) {
       var _ = kv.txn(putIfUnchanged(key, value, 0)); // a conflict
-      var _ =
-          kv.range(
-              RangeRequest.newBuilder()
-                  .setKey(ByteString.copyFromUtf8(prefix))
-                  .setRangeEnd(prefixEnd(prefix))
-                  .setLimit(OBJECTS / 2)
-                  .build());
+      list();
       var _ = kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key).setPrevKv(true).build());
       modRevisions[object] = 0;
     }
+  }
+
+  /// Reads a first page, and then everything as a stream, as an API server does to fill its cache.
+  private void list() {
+    RangeRequest all =
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8(prefix))
+            .setRangeEnd(prefixEnd(prefix))
+            .build();
+    var _ = kv.range(all.toBuilder().setLimit(OBJECTS / 2).build());
+    kv.rangeStream(all).forEachRemaining(_ -> {});
   }
 
   /// Watches the prefix until the channel is closed, and discards the events.
