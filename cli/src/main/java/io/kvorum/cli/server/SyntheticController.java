@@ -42,9 +42,10 @@ final class SyntheticController {
     this.prefix = prefix;
   }
 
-  /// Updates an object, and sometimes makes other calls.
+  /// Updates an object, and sometimes makes other calls. The first step makes all of them, because
+  /// a busy machine may get no further during the training.
   void step() {
-    int object = ++updates % OBJECTS;
+    int object = updates % OBJECTS;
     ByteString key = ByteString.copyFromUtf8(prefix + object);
     ByteString value = value(OBJECT_BYTES[updates % OBJECT_BYTES.length]);
     modRevisions[object] =
@@ -58,6 +59,7 @@ final class SyntheticController {
       var _ = kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key).setPrevKv(true).build());
       modRevisions[object] = 0;
     }
+    updates++;
   }
 
   /// Reads a first page, and then everything as a stream, as an API server does to fill its cache.
