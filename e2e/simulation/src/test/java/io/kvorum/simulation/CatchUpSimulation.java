@@ -212,6 +212,7 @@ final class CatchUpSimulation {
     awaitCaughtUp();
     List<KeyValue> written =
         read(follower).stream().filter(kv -> kv.getKey().startsWith(ONCE)).toList();
+    LIVENESS.check(!written.isEmpty(), "no write to %s was applied", follower);
     for (KeyValue kv : written) {
       STRICT_SERIALIZABILITY.check(
           kv.getVersion() == 1, "the put of %s was applied twice", kv.getKey().toStringUtf8());
