@@ -13,7 +13,11 @@ import io.kvorum.mvcc.rocks.MemoryEngine;
 import io.kvorum.mvcc.rocks.MemoryRows;
 import io.kvorum.mvcc.rocks.MetaTable;
 import io.kvorum.mvcc.rocks.StorageException;
+import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.node.RaftStatus;
+import io.kvorum.raft.peer.KnownPeers;
+import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.data.StoreIdentity;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.ServerHooks;
 import io.kvorum.server.lifecycle.FailureKind;
@@ -136,6 +140,18 @@ final class Node {
           .anyMatch(name -> name.startsWith("db-") && name.compareTo(lastConfirmed) > 0);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
+    }
+  }
+
+  /// Reads a copy of the disk, so that no other thread runs in the meantime.
+  KnownPeers knownPeers() {
+    Path member = host.disk().copy().getPath(DATA_DIRECTORY, "member");
+    try {
+      StoreIdentity store =
+          StoreIdentity.read(member.resolve(StoreIdentity.FILE_NAME)).orElseThrow();
+      return KnownPeers.open(DirectoryFiles.openDirectory(member), store.storeUuid());
+    } catch (IOException | DataDirectoryException e) {
+      throw new IllegalStateException(e);
     }
   }
 

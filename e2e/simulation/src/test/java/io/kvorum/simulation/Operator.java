@@ -8,12 +8,9 @@ import io.kvorum.common.FileOperations;
 import io.kvorum.mvcc.rocks.MemoryEngine;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.MemberRemoveRequest;
-import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.raft.peer.KnownPeers;
-import io.kvorum.replica.data.DataDirectoryException;
-import io.kvorum.replica.data.StoreIdentity;
 import io.kvorum.simulation.check.AppliedHistory;
 import io.kvorum.simulation.machine.Scheduler;
 import io.kvorum.simulation.machine.SimulatedDisk;
@@ -266,8 +263,8 @@ final class Operator {
   private void rollBackStart(Node victim) {
     MemberId id = idOf(victim);
     SimulatedDisk copy = victim.host().disk().copy();
-    long copiedEpoch = knownPeers(copy).boot().epoch();
-    while (knownPeers(victim.host().disk()).boot().epoch() == copiedEpoch) {
+    long copiedEpoch = victim.knownPeers().boot().epoch();
+    while (victim.knownPeers().boot().epoch() == copiedEpoch) {
       victim.hold();
       victim.release();
       waitUntil(() -> victim.status().isPresent());
@@ -292,19 +289,8 @@ final class Operator {
   }
 
   private static long recordedEpoch(Node node, MemberId peer) {
-    KnownPeers.KnownPeer known = knownPeers(node.host().disk()).all().get(peer);
+    KnownPeers.KnownPeer known = node.knownPeers().all().get(peer);
     return known == null ? 0 : known.boot().epoch();
-  }
-
-  private static KnownPeers knownPeers(SimulatedDisk disk) {
-    Path member = disk.copy().getPath(Node.DATA_DIRECTORY, "member");
-    try {
-      StoreIdentity store =
-          StoreIdentity.read(member.resolve(StoreIdentity.FILE_NAME)).orElseThrow();
-      return KnownPeers.open(DirectoryFiles.openDirectory(member), store.storeUuid());
-    } catch (IOException | DataDirectoryException e) {
-      throw new IllegalStateException(e);
-    }
   }
 
   /// Starts one member or a majority on empty disks by mistake, and then puts the real ones back.

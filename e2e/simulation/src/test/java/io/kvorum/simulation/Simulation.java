@@ -110,6 +110,7 @@ final class Simulation {
         scheduler.await(recoveryTime().plus(PRIORITY_TIME), cluster::hasPreferredLeader),
         "leadership does not reach a member with the highest priority");
     checkCopiesAreConfirmed();
+    checkStartsAreRecorded();
     checkRecoveriesAreExplained();
     trace = scheduler.trace(); // the metrics include those of the real JVM
 
@@ -136,6 +137,26 @@ final class Simulation {
             || scheduler.await(
                 recoveryTime(), () -> cluster.nodes().stream().noneMatch(Node::isCopy)),
         "a member that has installed a snapshot is never confirmed");
+  }
+
+  /// A member detects a peer's rollback only if it has recorded the lost start (raft-M12).
+  private void checkStartsAreRecorded() {
+    for (Node node : cluster.nodes()) {
+      for (Node peer : cluster.nodes()) {
+        LIVENESS.check(
+            node.equals(peer) || scheduler.await(recoveryTime(), () -> hasRecorded(node, peer)),
+            "%s never records the latest start of %s",
+            node,
+            peer);
+      }
+    }
+  }
+
+  private static boolean hasRecorded(Node node, Node peer) {
+    return peer.status()
+        .map(status -> node.knownPeers().all().get(status.self()))
+        .filter(known -> known.boot().equals(peer.knownPeers().boot()))
+        .isPresent();
   }
 
   /// A member must not repair or replace itself, or raise an alarm, unless something was done to

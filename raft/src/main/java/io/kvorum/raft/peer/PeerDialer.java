@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Dials a peer whenever its [PeerLink] is disconnected, rotating through the peer's addresses and
-/// backing off after each failure.
+/// Dials a peer whenever its [PeerLink] has no outbound connection, rotating through the peer's
+/// addresses and backing off after each failure. It continues while the link sends on an inbound
+/// connection, because only a dial records the peer's start (raft-M12).
 ///
 /// Confined to the event loop, except for [#protocolMismatch].
 final class PeerDialer {
@@ -67,7 +68,7 @@ final class PeerDialer {
     if (attempt != null && !addresses.contains(attempt.address)) {
       attempt.abort();
     }
-    if (attempt == null && !link.isConnected()) {
+    if (attempt == null && !link.hasOutboundConnection()) {
       cancelRetry();
       dial();
     }
@@ -114,12 +115,14 @@ final class PeerDialer {
     }
   }
 
-  /// Schedules a reconnect after the active connection is lost.
+  /// Schedules a reconnect after the active connection is lost, unless one is already under way.
   void onConnectionLost(MessageConnection connection) {
     if (connection.dialedAddress().isPresent()) {
       isDownReported = false;
     }
-    scheduleRetry();
+    if (attempt == null && retry == null) {
+      scheduleRetry();
+    }
   }
 
   private void cancelRetry() {
@@ -158,10 +161,13 @@ final class PeerDialer {
           .log("cannot connect to peer");
     }
     links.listener().onConnectFailed(peer);
-    if (failures < addresses.size() || !link.tryFallBackToInbound()) {
-      reportIfDown();
-      scheduleRetry();
+    if (failures >= addresses.size()) {
+      link.fallBackToInbound();
     }
+    if (!link.isConnected()) {
+      reportIfDown();
+    }
+    scheduleRetry();
   }
 
   /// A running peer is always listening. If a connection was lost and all of the peer's addresses
@@ -321,6 +327,7 @@ final class PeerDialer {
         scheduleRetry();
         return;
       }
+      link.reconnect("superseded by an outbound connection"); // while this attempt bars a retry
       attempt = null;
       failures = 0;
       isRejected = false;

@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Sends messages to one peer over one connection at a time. The connection is normally outbound;
-/// if the peer cannot be dialed, the link falls back to the peer's inbound connection.
+/// while the peer cannot be dialed, the link falls back to the peer's inbound connection.
 ///
 /// Delivery is at most once: queued messages are dropped when the connection closes, and so are new
 /// ones until it is reestablished (decision 5). Confined to the event loop, except for [#send],
@@ -181,24 +181,27 @@ final class PeerLink {
   void onInboundAvailable(MessageConnection activeConnection) {
     inbound = activeConnection;
     isSilent = false;
-    if (!isConnected() && dialer.hasFailed() && tryFallBackToInbound()) {
-      dialer.cancel();
+    if (dialer.hasFailed()) {
+      fallBackToInbound();
     }
   }
 
-  /// Falls back to the peer's inbound connection when none of its addresses can be dialed. Returns
-  /// false if there is no usable one. That of a hung peer is still open, but would make it look
-  /// connected.
-  boolean tryFallBackToInbound() {
-    if (inbound == null || isSilent || !inbound.isWritable() || !dialer.canSendOn(inbound)) {
-      return false;
+  /// Falls back to the peer's inbound connection when none of its addresses can be dialed. Does
+  /// nothing if the link is connected, or if there is no usable one. That of a hung peer is still
+  /// open, but would make it look connected.
+  void fallBackToInbound() {
+    if (isConnected()
+        || inbound == null
+        || isSilent
+        || !inbound.isWritable()
+        || !dialer.canSendOn(inbound)) {
+      return;
     }
     LOG.atInfo()
         .addKeyValue("peer", peer)
         .log("falling back to inbound connection to send messages to peer");
     links.onFallback(inbound);
     activate(inbound);
-    return true;
   }
 
   /// Starts sending on `activeConnection`.
@@ -261,6 +264,10 @@ final class PeerLink {
 
   boolean isConnected() {
     return connection != null;
+  }
+
+  boolean hasOutboundConnection() {
+    return connection != null && connection.dialedAddress().isPresent();
   }
 
   /// Returns why the peer cannot be connected, if its protocol version is the reason. Thread-safe.

@@ -120,6 +120,47 @@ class UnreachablePeerIT {
     assertThat(lines.containing("cannot connect to peer")).hasSize(1);
   }
 
+  /// raft-M12: only a dial records the peer's start, which exposes a later rollback.
+  @Test
+  void unreachablePeer_becomesReachable_isDialedAndRecorded() throws Exception {
+    TransportNode second = start(SECOND_IDENTITY, NO_SNAPSHOTS);
+    DisconnectingProxy proxy =
+        new DisconnectingProxy((InetSocketAddress) second.addresses().getFirst().socket());
+    opened.push(proxy);
+    proxy.disconnectAfter(0);
+    first.setPeer(SECOND, List.of(PeerAddress.plaintext(proxy.address())));
+    second.setPeer(FIRST, first.addresses());
+    first.events.await("round trip 2");
+    awaitTwoMoreFailures();
+    assertThat(first.events.events).doesNotContain("disconnected 2 OUTGOING");
+
+    proxy.disconnectAfter(Long.MAX_VALUE);
+
+    assertSwitchesToDialedConnection(second);
+  }
+
+  @Test
+  void unreachablePeer_getsWorkingAddress_isDialedAndRecorded() throws Exception {
+    TransportNode second = startSecond(SECOND_IDENTITY);
+    first.events.await("round trip 2");
+
+    first.setPeer(SECOND, second.addresses());
+
+    assertSwitchesToDialedConnection(second);
+  }
+
+  private void assertSwitchesToDialedConnection(TransportNode second) throws Exception {
+    first.events.await("disconnected 2 OUTGOING");
+    first.events.await("connected 2 OUTGOING");
+    assertThat(first.send(SECOND, 17)).isTrue();
+    assertThat(second.nextDelivered()).isEqualTo(17);
+    KnownPeers recorded =
+        KnownPeers.open(
+            DirectoryFiles.openDirectory(directory.resolve("of-" + FIRST)),
+            FIRST_IDENTITY.storeUuid());
+    assertThat(recorded.find(SECOND).map(KnownPeers.KnownPeer::boot)).contains(Boot.FIRST);
+  }
+
   /// Decision 6: its address has always refused connections, so a refused connection is no
   /// evidence.
   @Test
