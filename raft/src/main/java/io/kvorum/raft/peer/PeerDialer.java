@@ -31,6 +31,9 @@ import org.slf4j.LoggerFactory;
 final class PeerDialer {
   private static final Logger LOG = LoggerFactory.getLogger(PeerDialer.class);
 
+  /// Lengthens the backoff while messages flow on an inbound connection.
+  private static final int FALLBACK_BACKOFF_FACTOR = 10;
+
   private final PeerLinks links;
   private final PeerLink link;
   private final MemberId peer;
@@ -120,7 +123,8 @@ final class PeerDialer {
     if (connection.dialedAddress().isPresent()) {
       isDownReported = false;
     }
-    if (attempt == null && retry == null) {
+    if (attempt == null) {
+      cancelRetry();
       scheduleRetry();
     }
   }
@@ -133,8 +137,8 @@ final class PeerDialer {
   }
 
   private void scheduleRetry() {
-    retry =
-        links.sockets().loop().schedule(this::dial, backoff.nextMillis(), TimeUnit.MILLISECONDS);
+    long millis = backoff.nextMillis() * (link.isConnected() ? FALLBACK_BACKOFF_FACTOR : 1);
+    retry = links.sockets().loop().schedule(this::dial, millis, TimeUnit.MILLISECONDS);
   }
 
   private void dial() {

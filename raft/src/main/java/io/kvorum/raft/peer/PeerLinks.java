@@ -33,6 +33,7 @@ import org.slf4j.LoggerFactory;
 /// run on the event loop.
 public final class PeerLinks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerLinks.class);
+  private static final String SUPERSEDED = "superseded by another connection";
 
   private final PeerSockets sockets;
   private final PeerListener listener;
@@ -65,6 +66,10 @@ public final class PeerLinks implements AutoCloseable {
 
   /// The connection that each peer currently sends on. Confined to the event loop.
   private final Map<MemberId, MessageConnection> incoming = new TreeMap<>();
+
+  /// The connections that replace those in [#incoming] when their first message arrives. Confined
+  /// to the event loop.
+  private final Map<MemberId, MessageConnection> successors = new TreeMap<>();
 
   /// @param random the source of reconnect jitter; used only on the event loop
   PeerLinks(PeerIdentity self, PeerSockets sockets, PeerListener listener, RandomGenerator random) {
@@ -222,7 +227,7 @@ public final class PeerLinks implements AutoCloseable {
   private void onConfigurationChanged() {
     introductions.clear();
     dialIntroduced();
-    for (MessageConnection connection : List.copyOf(incoming.values())) {
+    for (MessageConnection connection : incomingAndSuccessors()) {
       if (isMember(connection.peer())) {
         unknownPeerLimiter.remove(connection);
       } else {
@@ -230,6 +235,10 @@ public final class PeerLinks implements AutoCloseable {
       }
     }
     links.values().forEach(PeerLink::reintroduce);
+  }
+
+  private List<MessageConnection> incomingAndSuccessors() {
+    return Stream.concat(incoming.values().stream(), successors.values().stream()).toList();
   }
 
   /// Whether `peer` is in the configuration.
@@ -280,7 +289,7 @@ public final class PeerLinks implements AutoCloseable {
         self = self.withIncarnation(incarnation);
         sockets.runOnLoop(() -> {
           listener.onPeerApplied(positions.latestFor(incarnation));
-          List.copyOf(incoming.values()).forEach(this::revalidate);
+          incomingAndSuccessors().forEach(this::revalidate);
           links.values().forEach(link -> link.connection().ifPresent(this::revalidate));
         });
       }
@@ -377,7 +386,23 @@ public final class PeerLinks implements AutoCloseable {
   }
 
   /// Handles an inbound connection whose handshake was accepted.
+  ///
+  /// A member that has not restarted may still be sending on its current connection, because its
+  /// dial can yet fail: the reply can be lost, or show that it has reached the wrong member.
   void onAccepted(MessageConnection connection) {
+    MemberId peer = connection.peer();
+    Optional.ofNullable(successors.get(peer)).ifPresent(older -> older.close(SUPERSEDED));
+    MessageConnection current = incoming.get(peer);
+    if (current != null
+        && isMember(peer)
+        && current.identity().boot().equals(connection.identity().boot())) {
+      successors.put(peer, connection);
+    } else {
+      onPeerConnected(connection);
+    }
+  }
+
+  private void onPeerConnected(MessageConnection connection) {
     setIncoming(connection);
     LOG.atInfo().addKeyValue("peer", connection.peer()).log("peer connected");
     PeerLink link = links.get(connection.peer());
@@ -388,6 +413,9 @@ public final class PeerLinks implements AutoCloseable {
 
   /// Handles the first message received on a connection.
   void onFirstMessage(MessageConnection connection) {
+    if (successors.remove(connection.peer(), connection)) {
+      onPeerConnected(connection);
+    }
     PeerLink link = links.get(connection.peer());
     if (connection.dialedAddress().isPresent()) {
       setIncoming(connection);
@@ -400,7 +428,7 @@ public final class PeerLinks implements AutoCloseable {
   private void setIncoming(MessageConnection connection) {
     MessageConnection previous = incoming.get(connection.peer());
     if (previous != null) {
-      previous.close("superseded by another connection");
+      previous.close(SUPERSEDED);
     }
     incoming.put(connection.peer(), connection);
     listener.onConnected(connection.peer(), Direction.INCOMING);
@@ -411,6 +439,7 @@ public final class PeerLinks implements AutoCloseable {
 
   /// Handles a closed connection.
   void onClosed(MessageConnection connection) {
+    successors.remove(connection.peer(), connection);
     unknownPeerLimiter.remove(connection);
     if (introductions.remove(connection)) {
       dialIntroduced();

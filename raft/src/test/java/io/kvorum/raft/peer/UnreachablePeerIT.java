@@ -12,6 +12,7 @@ import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.peer.PeerAddress.Security;
 import io.kvorum.raft.peer.WireCodec.Decoded;
+import io.kvorum.raft.proto.HandshakeReply;
 import io.kvorum.raft.snapshot.SnapshotConnectionHandler;
 import io.kvorum.raft.snapshot.SnapshotFixture;
 import java.io.IOException;
@@ -219,6 +220,29 @@ class UnreachablePeerIT {
 
     assertThat(WireCodec.decode(after.nextFrame())).isInstanceOf(Decoded.PingMessage.class);
     before.readToEof(); // until EOF
+  }
+
+  /// The peer did not get the reply, or had meant to dial another member.
+  @Test
+  void secondConnectionFromPeer_staysUnused_leavesFirstOpen() throws Exception {
+    TransportNode second = startSecond(SECOND_IDENTITY);
+    first.events.await("round trip 2");
+
+    RawPeer earlier = shakeHandsAs(second);
+    shakeHandsAs(second);
+    earlier.readToEof(); // only one is kept waiting
+
+    assertThat(second.send(FIRST, 3)).isTrue();
+    assertThat(first.nextDelivered()).isEqualTo(3);
+    assertThat(first.events.events).noneMatch(event -> event.startsWith("disconnected"));
+  }
+
+  private RawPeer shakeHandsAs(TransportNode node) throws IOException {
+    RawPeer raw = new RawPeer((InetSocketAddress) first.addresses().getFirst().socket());
+    opened.push(raw);
+    raw.sendHandshake(node.transport().links().handshakeIdentity());
+    assertThat(raw.readReply().getResult()).isEqualTo(HandshakeReply.Result.ACCEPTED);
+    return raw;
   }
 
   @Test
