@@ -118,7 +118,7 @@ final class PeerDialer {
     }
   }
 
-  /// Schedules a reconnect after the active connection is lost, unless one is already under way.
+  /// Schedules a reconnect after the active connection is lost, unless a dial is in flight.
   void onConnectionLost(MessageConnection connection) {
     if (connection.dialedAddress().isPresent()) {
       isDownReported = false;
@@ -331,7 +331,8 @@ final class PeerDialer {
         scheduleRetry();
         return;
       }
-      link.reconnect("superseded by an outbound connection"); // while this attempt bars a retry
+      // Closes the fallback, if any. No retry is scheduled for it, because `attempt` is still set.
+      link.reconnect("superseded by an outbound connection");
       attempt = null;
       failures = 0;
       isRejected = false;
