@@ -47,7 +47,7 @@ install_gate_tools() {
 install_full_tools() {
   install_gate_tools
   install_packages dockerd:docker.io docker-compose:docker-compose mmdebstrap:mmdebstrap promtool:prometheus mkfs.ext4:e2fsprogs
-  install_packages nginx:nginx-light firefox:firefox-esr
+  install_packages nginx:nginx-light firefox:firefox-esr qemu-x86_64:qemu-user
   install_packages docker:docker-cli # a separate package only since Debian 13
   local program
   for program in google.golang.org/protobuf/cmd/protoc-gen-go@v1.36.12 google.golang.org/grpc/cmd/protoc-gen-go-grpc@v1.6.2 \

@@ -39,7 +39,6 @@ class LimitsIT {
           "-XX:NewSize=18m",
           "-XX:NewRatio=4",
           "-Xss512k",
-          "-XX:+UseCompactObjectHeaders",
           "-XX:+ExitOnOutOfMemoryError");
 
   /// The launcher makes glibc map every block of 1 MiB or more anew, and so every copy of a long
