@@ -29,6 +29,10 @@ import org.jspecify.annotations.Nullable;
 /// It is given as an *outline*, which is the message without them, and the rows that belong into
 /// each of its operations. Measuring reads these in order, and encodes them into the first piece
 /// until that has no more room. From then on, it only adds up their sizes.
+///
+/// A sorted range keeps its rows on the heap, and a transaction can have thousands of them. So only
+/// the range that is being read keeps its rows, and the response needs the memory of its largest. A
+/// range that the first piece has no room for is sorted again when its turn comes.
 final class KeyValueResponse implements PinnedRead.Plan {
   /// Holds all but the largest pages. Much more would let a few slow readers of long lists take all
   /// of the spare memory.
@@ -52,9 +56,16 @@ final class KeyValueResponse implements PinnedRead.Plan {
   public long heapBytes(long limitBytes) {
     long bytes = 0;
     for (Measurement operation : operations.values()) {
-      bytes += operation.rows.heapBytes(limitBytes / 4 / operations.size(), checkOpen);
+      bytes = Math.max(bytes, operation.rows.heapBytes(limitBytes / 4, checkOpen));
+      if (hasSeveralRanges() || bytes > PinnedRead.SMALL_HEAP_BYTES) { // it has no memory yet
+        operation.rows.release();
+      }
     }
     return bytes;
+  }
+
+  private boolean hasSeveralRanges() {
+    return operations.size() > 1;
   }
 
   @Override
@@ -84,6 +95,9 @@ final class KeyValueResponse implements PinnedRead.Plan {
       segments.addAll(operation.measure(keyValuesField(message), first));
       if (message instanceof RangeResponse) {
         segments.add(fixed(operation.totals()));
+      }
+      if (hasSeveralRanges()) {
+        operation.rows.release();
       }
     }
     return segments;

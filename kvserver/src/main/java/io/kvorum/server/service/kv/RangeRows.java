@@ -37,7 +37,8 @@ abstract sealed class RangeRows {
     return query.isInKeyOrder() ? new InKeyOrder(view, query) : new Sorted(view, query);
   }
 
-  /// Returns the heap that the rows will keep. Must be called first.
+  /// Returns the heap that the rows keep until they are [released][#release], which can be from now
+  /// on. Must be called first.
   ///
   /// @param plentyBytes how much they may keep only to be faster
   long heapBytes(long plentyBytes, Runnable checkOpen) {
@@ -59,6 +60,9 @@ abstract sealed class RangeRows {
 
   /// Returns the other fields of the response, once all of its `rows` and `bytes` have been read.
   abstract Totals totals(long rows, long bytes);
+
+  /// Frees the heap that the rows keep. They are read again if they are needed later.
+  void release() {}
 
   record Totals(boolean more, long count) {}
 
@@ -153,12 +157,7 @@ abstract sealed class RangeRows {
       boolean sortsByValue = query.target() == SortTarget.VALUE;
       if (query.limit() > 0 && query.limit() <= FEW_KEYS && !sortsByValue) {
         looksUpValues = query.projection() == Projection.FULL;
-        long bytes =
-            sorted().kvs().stream().mapToLong(kv -> KEY_OVERHEAD_BYTES + kv.key().size()).sum();
-        if (bytes > PinnedRead.SMALL_HEAP_BYTES) {
-          sorted = null; // the call must not keep huge keys while it waits for their memory
-        }
-        return bytes;
+        return sorted().kvs().stream().mapToLong(kv -> KEY_OVERHEAD_BYTES + kv.key().size()).sum();
       }
       RangeCursor cursor =
           view.cursor(
@@ -211,6 +210,11 @@ abstract sealed class RangeRows {
     @Override
     void rewindTo(long rowIndex, ByteString key) {
       index = (int) rowIndex;
+    }
+
+    @Override
+    void release() {
+      sorted = null;
     }
 
     @Override

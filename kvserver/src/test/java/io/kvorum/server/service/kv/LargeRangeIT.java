@@ -155,11 +155,11 @@ class LargeRangeIT {
 
   @Test
   void valuesToSortByExceedBudget_requested_isRejected() {
-    TxnRequest.Builder thrice = TxnRequest.newBuilder();
-    IntStream.range(0, 3).forEach(_ -> thrice.addSuccessBuilder().setRequestRange(BY_VALUE));
+    ByteString value = ByteString.copyFrom(new byte[VALUE_BYTES]);
+    IntStream.range(0, 2 * KEYS).forEach(i -> fixture.put("more-" + i, value));
 
     Status status =
-        Calls.failureOf(() -> KVGrpc.newBlockingStub(fixture.channel()).txn(thrice.build()));
+        Calls.failureOf(() -> KVGrpc.newBlockingStub(fixture.channel()).range(BY_VALUE));
 
     assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
     assertThat(status.getDescription()).contains("exceeds the read budget of " + BUDGET_BYTES);
