@@ -10,6 +10,7 @@ import java.util.Properties;
 import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
+import org.rocksdb.ChecksumType;
 import org.rocksdb.ColumnFamilyDescriptor;
 import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompressionType;
@@ -26,6 +27,10 @@ import org.rocksdb.SstFileManager;
 /// Data, index and filter blocks share one block cache, and memtables are charged to it, so a
 /// single limit bounds native memory.
 final class RocksDbConfig implements AutoCloseable {
+  /// A snapshot is a copy of the table files, so every released build must be able to read them.
+  /// RocksDB's default changes with its releases. Raising this takes a feature level (decision 17).
+  private static final int TABLE_FORMAT_VERSION = 7;
+
   private static final int BLOOM_BITS_PER_KEY = 10;
   private static final long MAX_MEMTABLE_BYTES = 64L << 20;
   private static final double MEMTABLE_BLOOM_RATIO = 0.02;
@@ -190,6 +195,8 @@ final class RocksDbConfig implements AutoCloseable {
 
   private BlockBasedTableConfig tableConfig() {
     return new BlockBasedTableConfig()
+        .setFormatVersion(TABLE_FORMAT_VERSION)
+        .setChecksumType(ChecksumType.kXXH3)
         .setBlockCache(memory.cache())
         .setBlockSize(BLOCK_BYTES)
         .setCacheIndexAndFilterBlocks(true)

@@ -8,6 +8,7 @@ import io.kvorum.common.FileOperations;
 import io.kvorum.mvcc.rocks.StoreOpenException.Reason;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -36,6 +37,28 @@ class StateDbTest {
       assertUnusable("db", Reason.LOCKED);
       assertThat(first.engine().fileBytes()).isNotNegative();
     }
+  }
+
+  /// A table file ends with its format version, and then the eight bytes of a magic number.
+  @Test
+  void everyColumnFamily_flushed_hasTheTableFormatOfTheReleasedBuilds() throws IOException {
+    try (StateDb db = open("db");
+        StorageEngine.Batch batch = db.engine().newBatch()) {
+      for (ColumnFamily family : ColumnFamily.values()) {
+        batch.put(family, new byte[] {1}, new byte[] {2});
+      }
+      db.write(batch);
+      db.engine().flush();
+    }
+
+    List<Integer> versions = new ArrayList<>();
+    for (Path file : FileOperations.list(temporary.resolve("db"))) {
+      if (file.toString().endsWith(".sst")) {
+        ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file)).order(ByteOrder.LITTLE_ENDIAN);
+        versions.add(bytes.getInt(bytes.limit() - Long.BYTES - Integer.BYTES));
+      }
+    }
+    assertThat(versions).hasSize(ColumnFamily.values().length).containsOnly(7);
   }
 
   @Test
