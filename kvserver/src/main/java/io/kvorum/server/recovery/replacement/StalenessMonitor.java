@@ -7,6 +7,7 @@ import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.lifecycle.DirectoryRejectedException;
+import io.kvorum.server.member.bootstrap.ReportCollector;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;

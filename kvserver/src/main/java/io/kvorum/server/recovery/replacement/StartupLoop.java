@@ -12,6 +12,7 @@ import io.kvorum.server.lifecycle.Lifecycle;
 import io.kvorum.server.lifecycle.LifecycleEvent;
 import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.member.bootstrap.BootstrapGuard;
+import io.kvorum.server.member.bootstrap.ReportCollector;
 import io.kvorum.server.recovery.replacement.ClusterRequests.TransientException;
 import io.kvorum.server.recovery.replacement.StartupDecision.Defer;
 import io.kvorum.server.recovery.replacement.StartupDecision.Fail;

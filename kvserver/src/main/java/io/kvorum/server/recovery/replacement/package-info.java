@@ -22,4 +22,5 @@
 @NullMarked
 package io.kvorum.server.recovery.replacement;
 
+import io.kvorum.server.member.bootstrap.ReportCollector;
 import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,4 @@
-package io.kvorum.server.recovery.replacement;
+package io.kvorum.server.member.bootstrap;
 
 import io.kvorum.common.Threads;
 import io.kvorum.replica.membership.PeerReports;
@@ -17,14 +17,14 @@ import java.util.concurrent.ConcurrentSkipListMap;
 /// @param tls the peer TLS settings, whose certificate must exist
 /// @param path one of the paths of [PeerReports]
 /// @param timeout see [PeerHttpResponse#get]
-record ReportCollector(TlsConfig tls, String path, Duration timeout) {
+public record ReportCollector(TlsConfig tls, String path, Duration timeout) {
   /// The timeout for a usable directory. Such a member can start without a response from every
   /// peer, and a host that is down delays its start by this long.
-  static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
+  public static final Duration SHORT_TIMEOUT = Duration.ofSeconds(1);
 
   /// The timeout if the member has to rely on the responses. It allows for a busy peer's first TLS
   /// handshake, which could otherwise time out in every round.
-  static final Duration LONG_TIMEOUT = Duration.ofSeconds(5);
+  public static final Duration LONG_TIMEOUT = Duration.ofSeconds(5);
 
   /// Bounds the number of parallel requests, far above what any cluster needs. Further URLs count
   /// as not responding.
@@ -34,7 +34,8 @@ record ReportCollector(TlsConfig tls, String path, Duration timeout) {
   /// date.
   ///
   /// @return the reports by URL
-  NavigableMap<String, PeerReport> collect(List<List<String>> seeds) throws InterruptedException {
+  public NavigableMap<String, PeerReport> collect(List<List<String>> seeds)
+      throws InterruptedException {
     NavigableMap<String, PeerReport> reports = new ConcurrentSkipListMap<>();
     List<String> seedUrls = seeds.stream().flatMap(List::stream).toList();
     askAll(seedUrls, reports);
