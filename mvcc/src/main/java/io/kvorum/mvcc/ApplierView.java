@@ -3,6 +3,7 @@ package io.kvorum.mvcc;
 import io.kvorum.mvcc.rocks.BlockCountTracker;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.MetaTable;
+import io.kvorum.mvcc.rocks.SkippedRevisions;
 import io.kvorum.mvcc.rocks.SpilledDeletes;
 import io.kvorum.mvcc.rocks.StateBatch;
 import io.kvorum.mvcc.rocks.StateDb;
@@ -73,9 +74,11 @@ final class ApplierView implements AutoCloseable {
     return RecordHasher.combine(hash, metadataHash.sum());
   }
 
-  /// Moves the start of the undo window forward to `revision`, which must have been compacted.
-  void retainFrom(long revision) {
-    if (revision > counters.retention.revision()) {
+  /// Moves the start of the undo window forward to `start`, which must have been compacted. The
+  /// window never starts at a skipped revision (mvcc-U7).
+  void retainFrom(long start) {
+    if (start > counters.retention.revision()) {
+      long revision = start == counters.compactedRevision ? start : nextUsed(start);
       counters.retention =
           new StateRecord.Retention(
               revision,
@@ -84,6 +87,11 @@ final class ApplierView implements AutoCloseable {
                   : cumulativeHistoryBytes(revision),
               false);
     }
+  }
+
+  /// See [SkippedRevisions#nextUsed].
+  long nextUsed(long revision) {
+    return SkippedRevisions.read(rows).nextUsed(revision);
   }
 
   /// Returns the size of all versions that had been replaced by the end of a retained revision.

@@ -12,6 +12,7 @@ import io.kvorum.mvcc.rocks.LeaseTable;
 import io.kvorum.mvcc.rocks.MetaTable;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.mvcc.rocks.RowRange;
+import io.kvorum.mvcc.rocks.SkippedRevisions;
 import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StorageException;
 import java.util.List;
@@ -139,10 +140,23 @@ public final class ApplyBatch {
     checkNoOpenTxn();
     view.retainFrom(Math.min(revision, view.counters.compactedRevision));
     StateRecord.Retention start = view.counters.retention;
-    if (start.revision() <= revision) {
+    if (start.revision() <= view.nextUsed(revision)) {
       view.counters.retention =
           new StateRecord.Retention(start.revision(), start.cumulativeHistoryBytes(), true);
     }
+  }
+
+  /// Makes `revision`, which must be in the future, both the current and the compacted revision.
+  /// Unlike after a [#rebase], the earlier history stays in the undo window (spec/mvcc.md §11.9).
+  public void skipTo(long revision, RevisionMetadata metadata) {
+    checkNoOpenTxn();
+    Invariant.check(
+        !view.isRebasing && revision > currentRevision(), "cannot skip to %d", revision);
+    byte[] skips = SkippedRevisions.read(view.rows).encodeWith(currentRevision(), revision);
+    putMeta(SkippedRevisions.META_NAME, UnsafeByteOperations.unsafeWrap(skips));
+    view.keyWriter.beginRevision(metadata);
+    view.keyWriter.skipTo(revision);
+    store.advanceUndoWindow();
   }
 
   /// Returns the means to begin or continue a rebase.

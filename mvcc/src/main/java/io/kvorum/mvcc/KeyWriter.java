@@ -145,12 +145,17 @@ final class KeyWriter {
     updateLeaseAttachment(key, liveRecord.lease(), 0);
   }
 
-  /// Makes `revision` the current and the compacted revision, so that keys can be restored at it.
+  /// Like [#skipTo], and ends the undo window, so that keys can be restored at `revision`.
   void beginRestore(long revision) {
+    skipTo(revision);
+    counters.retainNothing();
+  }
+
+  /// Makes `revision` the current and the compacted revision.
+  void skipTo(long revision) {
     counters.currentRevision = revision;
     counters.compactedRevision = revision;
     counters.compactedHistoryBytes = counters.cumulativeHistoryBytes;
-    counters.retainNothing();
     restoredEvents = 0;
     // History must not start with a gap, and this revision's events may be gone. Use the empty
     // key, which cannot be watched, as a placeholder.

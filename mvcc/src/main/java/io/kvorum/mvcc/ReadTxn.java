@@ -13,6 +13,7 @@ import io.kvorum.mvcc.rocks.ReadLimit;
 import io.kvorum.mvcc.rocks.ReverseHistoryIterator;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.mvcc.rocks.RowCursor;
+import io.kvorum.mvcc.rocks.SkippedRevisions;
 import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StorageException;
@@ -170,13 +171,19 @@ public final class ReadTxn implements AutoCloseable {
     long high = last;
     while (low < high) {
       long middle = (low + high) >>> 1;
-      if (readRetained(middle, () -> lastEntry(middle)).cumulativeSize() >= cumulativeBytes) {
+      if (cumulativeBytesAt(middle) >= cumulativeBytes) {
         high = middle;
       } else {
         low = middle + 1;
       }
     }
     return high;
+  }
+
+  private long cumulativeBytesAt(long revision) {
+    return lastUsedRevision(revision) <= StateRecord.EMPTY.currentRevision()
+        ? 0
+        : readRetained(revision, () -> lastEntry(revision)).cumulativeSize();
   }
 
   /// Estimates which changes have caused the [#historyBytes], in about the same time for any
@@ -187,23 +194,38 @@ public final class ReadTxn implements AutoCloseable {
     new HistorySampler(this, visitor).run();
   }
 
+  /// Returns `revision`, or if a forced recovery has skipped it, the last one before the skip. Both
+  /// have the same keys.
+  public long lastUsedRevision(long revision) {
+    return revision >= pinnedState.state().compactedRevision()
+        ? revision
+        : skippedRevisions().lastUsed(revision);
+  }
+
+  private SkippedRevisions skippedRevisions() {
+    return runReportingFailures(() -> SkippedRevisions.read(pinnedState().view()));
+  }
+
   HistoryEntry lastEntry(long revision) {
+    long used = lastUsedRevision(revision);
     try (ReverseHistoryIterator entries =
-        pinnedState.view().scanHistoryBackward(revision, revision + 1, 0)) {
+        pinnedState.view().scanHistoryBackward(used, used + 1, 0)) {
       return Objects.requireNonNull(entries.next());
     }
   }
 
   /// Returns when, by whom and why `revision` was created. The result is empty for the initial
-  /// revision and for revisions restored from a backup. Throws [RevisionOutOfRangeException] if the
-  /// revision is no longer retained, or is in the future.
+  /// revision and for revisions restored from a backup. A skipped revision has that of the [last
+  /// used one][#lastUsedRevision]. Throws [RevisionOutOfRangeException] if the revision is no
+  /// longer retained, or is in the future.
   public Optional<RevisionMetadata> metadata(long revision) {
     checkRetained(revision);
-    if (revision <= StateRecord.EMPTY.currentRevision()) {
+    long used = lastUsedRevision(revision);
+    if (used <= StateRecord.EMPTY.currentRevision()) {
       return Optional.empty();
     }
     HistoryTable history = new HistoryTable(view());
-    return readRetained(revision, () -> Optional.ofNullable(history.entry(revision, 0).metadata()));
+    return readRetained(revision, () -> Optional.ofNullable(history.entry(used, 0).metadata()));
   }
 
   /// Returns the latest revision whose time precedes that of its predecessor, or 0 (mvcc-T1).
@@ -254,11 +276,14 @@ public final class ReadTxn implements AutoCloseable {
 
   /// Visits the changes in the revisions after `after`, oldest first and without previous values,
   /// until the visitor returns false. It can read the undo window, and throws
-  /// [RevisionOutOfRangeException] unless `after` is retained.
+  /// [RevisionOutOfRangeException] unless `after` is retained, and no later revision was skipped.
   ///
   /// @param visitor also receives the metadata of a revision with its first change, if there is any
   public void forEachChange(long after, BiPredicate<Change, Optional<RevisionMetadata>> visitor) {
     checkRetained(after);
+    if (after < pinnedState.state().compactedRevision() && after < skippedRevisions().latestEnd()) {
+      throw RevisionOutOfRangeException.compacted(after, skippedRevisions().latestEnd());
+    }
     StateView view = pinnedState.view().withoutCacheFill();
     var unused =
         readRetained(

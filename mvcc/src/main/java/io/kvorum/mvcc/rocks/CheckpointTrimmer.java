@@ -19,10 +19,11 @@ public final class CheckpointTrimmer {
     try (StateDb db =
         StateDb.open(source, new StateDbOptions(NATIVE_BUDGET_BYTES, nativeLibraryDirectory))) {
       StateRecord state;
+      long revision;
       try (SnapshotView view = db.newSnapshotView()) {
         state = MetaTable.state(view);
+        revision = SkippedRevisions.read(view).nextUsed(Math.min(start, state.compactedRevision()));
       }
-      long revision = Math.min(start, state.compactedRevision());
       if (revision > Math.max(state.retention().revision(), StateRecord.EMPTY.currentRevision())) {
         retainFrom(db, state, revision);
         var unused = ValueTable.purge(db, revision);

@@ -3,8 +3,10 @@ package io.kvorum.mvcc.rocks;
 import org.jspecify.annotations.Nullable;
 
 /// Iterates over history entries from newest to oldest. Like [HistoryIterator], it throws
-/// [HistoryGapException] rather than skip a missing entry (mvcc-R2).
+/// [HistoryGapException] rather than skip a missing entry (mvcc-R2). It steps over
+/// [SkippedRevisions].
 public final class ReverseHistoryIterator implements AutoCloseable {
+  private final StateView view;
   private final DbCursor rows;
   private final long firstRevision;
 
@@ -13,7 +15,9 @@ public final class ReverseHistoryIterator implements AutoCloseable {
   private int subRevision;
 
   /// Wraps `rows`, which must end just before (`endRevision`, `endSubRevision`).
-  ReverseHistoryIterator(DbCursor rows, long firstRevision, long endRevision, int endSubRevision) {
+  ReverseHistoryIterator(
+      StateView view, DbCursor rows, long firstRevision, long endRevision, int endSubRevision) {
+    this.view = view;
     this.rows = rows;
     this.firstRevision = Math.max(firstRevision, HistoryIterator.FIRST_REVISION);
     this.mainRevision = endRevision;
@@ -28,6 +32,12 @@ public final class ReverseHistoryIterator implements AutoCloseable {
       return null;
     }
     HistoryEntry entry = rows.isValid() ? HistoryEntry.parse(rows.key(), rows.value()) : null;
+    if (entry == null || entry.mainRevision() != expectedRevision) {
+      expectedRevision = SkippedRevisions.read(view).lastUsed(expectedRevision);
+      if (expectedRevision < firstRevision) {
+        return null;
+      }
+    }
     if (entry == null
         || entry.mainRevision() != expectedRevision
         || (subRevision > 0 && entry.subRevision() != subRevision - 1)) {

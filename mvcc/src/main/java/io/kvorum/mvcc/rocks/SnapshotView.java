@@ -76,6 +76,7 @@ public final class SnapshotView implements StateView, AutoCloseable {
       long firstRevision, long endRevision, int endSubRevision) {
     byte[] end = KeyLayout.historyKey(endRevision, endSubRevision);
     return new ReverseHistoryIterator(
+        this,
         snapshot.scanWithoutCacheFill(ColumnFamily.HISTORY, end, end),
         firstRevision,
         endRevision,

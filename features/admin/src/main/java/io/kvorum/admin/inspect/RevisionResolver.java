@@ -69,15 +69,16 @@ final class RevisionResolver {
     return Math.min(Math.max(1, txn.retainedRevision()), txn.currentRevision());
   }
 
-  /// Returns the selected revision, or the current one if the selector is empty.
+  /// Returns the selected revision, or the current one if the selector is empty. A revision that a
+  /// forced recovery has skipped stands for the last one before it.
   ///
   /// @throws StatusRuntimeException if that revision is not available
   long resolve(RevisionSelector selector) {
     return switch (selector.getSelectorCase()) {
       case SELECTOR_NOT_SET -> txn.currentRevision();
-      case REVISION -> checkAvailable(selector.getRevision());
-      case TIME_MILLIS -> revisionAt(selector.getTimeMillis());
-      case AGE_MILLIS -> revisionAgo(selector.getAgeMillis());
+      case REVISION -> txn.lastUsedRevision(checkAvailable(selector.getRevision()));
+      case TIME_MILLIS -> txn.lastUsedRevision(revisionAt(selector.getTimeMillis()));
+      case AGE_MILLIS -> txn.lastUsedRevision(revisionAgo(selector.getAgeMillis()));
     };
   }
 
