@@ -28,12 +28,14 @@ import io.kvorum.raft.peer.PeerIdentity;
 import io.kvorum.replica.command.CommandCodec;
 import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.ProposalId;
+import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.MemberStorage;
+import io.kvorum.replica.membership.InitialCluster;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberChange;
+import io.kvorum.replica.state.RevisionBump;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.lifecycle.Lifecycle;
-import io.kvorum.server.member.bootstrap.BootstrapGuard;
 import io.kvorum.server.member.bootstrap.Bootstrapper;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -101,12 +103,13 @@ class ForceNewClusterRecoveryIT {
 
   private void open(MemberConfig config, StorageAction storageAction) throws Exception {
     LogOptions logOptions = LogOptions.defaults(System::nanoTime);
+    InitialCluster cluster = config.identity().cluster();
     var directory =
         Bootstrapper.openDirectory(
             config,
             logOptions,
             new Lifecycle(),
-            () -> Bootstrapper.bootstrap(config, new BootstrapGuard(config, List.of())));
+            () -> BootstrapInfo.forNewCluster("a", cluster.members(), cluster.token()));
     MemberStorage files =
         Bootstrapper.openStorage(config, directory, StoreOptions.defaults(), logOptions);
     try {
@@ -183,9 +186,9 @@ class ForceNewClusterRecoveryIT {
         files -> {
           RecoveredLog recovered = files.openedLog().recoveredLog();
           TermAndVote ownTerm = new TermAndVote(3, Optional.of(files.self()));
-          assertThat(recovered.last()).isEqualTo(new EntryId(3, 4));
-          assertThat(recovered.hardState()).isEqualTo(new HardState(ownTerm, 4));
-          assertThat(recovered.hardState().commitIndex()).isEqualTo(4);
+          assertThat(recovered.last()).isEqualTo(new EntryId(3, 5));
+          assertThat(recovered.hardState()).isEqualTo(new HardState(ownTerm, 5));
+          assertThat(recovered.hardState().commitIndex()).isEqualTo(5);
           assertThat(files.identity().clusterId()).isEqualTo(before[0].clusterId());
           assertThat(files.identity().storeUuid()).isEqualTo(before[0].storeUuid());
           assertThat(files.self()).isEqualTo(before[0].member());
@@ -209,20 +212,45 @@ class ForceNewClusterRecoveryIT {
   void lostMembersMayHaveLaterRevisions_forceNewCluster_skipsThemOnce() throws Exception {
     writeUncommittedTail();
 
-    assertBumpedOnce(builder().set("force-new-cluster", "true"));
-    assertBumpedOnce(builder().set("force-new-cluster", "true"));
-    assertBumpedOnce(builder());
+    long floor = RevisionBump.floor(System.currentTimeMillis());
+
+    long revision = bumpedRevision(builder().set("force-new-cluster", "true"));
+
+    assertThat(revision).isBetween(floor, RevisionBump.floor(System.currentTimeMillis()));
+    assertThat(bumpedRevision(builder().set("force-new-cluster", "true"))).isEqualTo(revision);
+    assertThat(bumpedRevision(builder())).isEqualTo(revision);
   }
 
-  private void assertBumpedOnce(KvorumServer.Builder builder) throws Exception {
+  /// A member that is upgraded before it has flushed its store replays that entry.
+  @Test
+  void entryOfABuildWithoutTheFloor_replayed_addsExactlyItsAmount() throws Exception {
+    writeUncommittedTail();
+    List<Long> self = new ArrayList<>();
+    open(config(), files -> self.add(files.self().value()));
+    LogCommand.Builder forced = LogCommand.newBuilder();
+    forced
+        .getMemberChangeBuilder()
+        .getSoleMemberBuilder()
+        .setId(self.getFirst())
+        .setIncarnationId(7)
+        .setRevisionBump(500_000_000);
+    append(
+        new HardState(new TermAndVote(2, Optional.of(LEADER)), 4),
+        entry(4, EntryKind.CONFIGURATION, forced));
+
+    assertThat(bumpedRevision(builder())).isEqualTo(500_000_002);
+  }
+
+  private long bumpedRevision(KvorumServer.Builder builder) throws Exception {
     ManagedChannel channel =
         Grpc.newChannelBuilder(URI.create(clientUrl).getAuthority(), NO_TLS).build();
     try (KvorumServer _ = builder.start()) {
       var kv = KVGrpc.newBlockingStub(channel);
       RangeRequest.Builder get = RangeRequest.newBuilder().setKey(KEY);
-      assertThat(kv.range(get.build()).getHeader().getRevision()).isEqualTo(500_000_002);
+      long revision = kv.range(get.build()).getHeader().getRevision();
       assertThatThrownBy(() -> kv.range(get.setRevision(3).build()))
           .hasMessageContaining("required revision has been compacted");
+      return revision;
     } finally {
       channel.shutdownNow();
     }

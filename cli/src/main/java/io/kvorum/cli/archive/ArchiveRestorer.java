@@ -80,10 +80,9 @@ public final class ArchiveRestorer implements ArchiveReader.Listener {
             wanted.isPresent() ? "the requested time" : "now");
   }
 
-  /// Returns the bump that leads to the revisions that other incarnations have not used.
-  public long bumpToUnusedRevisions() {
-    return ArchiveRestore.roundUp(archive.highestRevision())
-        - ArchiveRestore.roundUp(plan.timeline().lastRevision());
+  /// Returns the highest revision in any of the archive's timelines.
+  public long highestRevision() {
+    return archive.highestRevision();
   }
 
   /// Creates a member, and returns its revision.

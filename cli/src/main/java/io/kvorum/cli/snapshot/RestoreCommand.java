@@ -61,7 +61,7 @@ final class RestoreCommand implements Callable<Integer>, UsageHints {
       names = "--bump-revision",
       paramLabel = "<amount>",
       description =
-          "Increase the latest revision by this amount, and compact there, so that clients reload what they have cached (default: 1000000000). 0 keeps the revision and the history.")
+          "Increase the latest revision by at least this amount. Even without the flag, the cluster raises it by the clock, and compacts there, so that clients reload what they have cached. 0 keeps the revision and the history.")
   private @Nullable Long revisionBump;
 
   @Option(
@@ -145,11 +145,6 @@ final class RestoreCommand implements Callable<Integer>, UsageHints {
                 LogOptions.defaults(System::nanoTime),
                 bytes -> context.progress().show("Restoring", bytes, fileBytes),
                 warning -> context.warn("Warning: " + warning));
-    if (revisionBump == null) {
-      context.warn(
-          "If the cluster has been restored, or a standby promoted by force, since this backup was taken, clients can have seen revisions beyond %d. In that case, restore every member with a --bump-revision above the highest of them."
-              .formatted(revision));
-    }
     report(target, revision, bump);
   }
 
@@ -162,14 +157,16 @@ final class RestoreCommand implements Callable<Integer>, UsageHints {
           "all members must restore the same point; run this on each of them with --to-revision %s instead"
               .formatted(archive.plan().point()));
     }
-    if (bump > 0 && bump <= archive.bumpToUnusedRevisions()) {
+    long revision = archive.plan().revision();
+    long start = RevisionBump.target(revision + bump, System.currentTimeMillis());
+    if (bump > 0 && start <= archive.highestRevision()) {
       String problem =
-          "another incarnation has already used the revisions at which this cluster would start, so its clients would miss changes; restore every member with --bump-revision %d"
-              .formatted(archive.bumpToUnusedRevisions() + RevisionBump.DEFAULT);
+          "the archive has revisions that are ahead of this machine's clock, and that this cluster would use again, so its clients would miss changes; correct the clock, or restore every member with --bump-revision %d"
+              .formatted(archive.highestRevision() - revision);
       if (revisionBump == null) {
         throw CommandException.badArguments(
             problem
-                + ", or, if that incarnation is this cluster, this member with --bump-revision "
+                + ", or, if they are this cluster's own, this member with --bump-revision "
                 + bump);
       }
       context.warn("Warning: " + problem);
@@ -181,11 +178,13 @@ final class RestoreCommand implements Callable<Integer>, UsageHints {
     if (Files.exists(file)) {
       throw new CommandException(file + " already exists");
     }
+    long bump = bumpOr(0);
     ArchiveRestorer archive = point.open(source, context);
+    long laterRevisions = archive.plan().timeline().lastRevision() - archive.plan().revision();
     try (var scratch =
         ScratchDirectory.createIn(requireNonNull(file.toAbsolutePath().getParent()))) {
       new OfflineBackup(
-              archive.restoreInto(scratch, bumpOr(0)),
+              archive.restoreInto(scratch, bump == 0 ? 0 : laterRevisions + bump),
               Optional.empty(),
               SaveCommand.progressOf(context))
           .saveTo(file, LogOptions.defaults(System::nanoTime));
@@ -202,15 +201,16 @@ final class RestoreCommand implements Callable<Integer>, UsageHints {
               + revision
               + " will silently miss changes. Restart those clients, or restore every member"
               + " without --bump-revision 0.");
+    } else if (revision >= RevisionBump.floor(System.currentTimeMillis())) {
+      context.warn(
+          "Warning: revision %d is ahead of this machine's clock, which therefore cannot keep the cluster from using revisions again. Correct the clock. If it is right, and clients have seen more than a billion revisions beyond that one, restore every member with a larger --bump-revision."
+              .formatted(revision));
     }
     context.warn("Restored %s into %s.".formatted(source, target.dataDirectory()));
     context.warn(
-        "The member will start at revision %d%s."
-            .formatted(
-                revision,
-                bump == 0
-                    ? ""
-                    : ", which was raised so that clients reload what they have cached"));
+        bump == 0
+            ? "The member will start at revision %d.".formatted(revision)
+            : "The cluster will raise its revision when it starts, so that clients reload what they have cached.");
     context.warn(
         "To start it, add its usual flags, such as those for URLs and TLS, to this command:");
     context.warn(

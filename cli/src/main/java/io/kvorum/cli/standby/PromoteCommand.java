@@ -116,8 +116,8 @@ public final class PromoteCommand implements Callable<Integer> {
       names = "--bump-revision",
       paramLabel = "<amount>",
       description =
-          "The amount that an unverified promotion adds to the revision (default: 1000000000).")
-  private long revisionBump = RevisionBump.DEFAULT;
+          "The amount that an unverified promotion adds to the revision. By default, it follows from the clock, as in a restore.")
+  private @Nullable Long revisionBump;
 
   public PromoteCommand(CommandContext context) {
     this.context = context;
@@ -130,7 +130,7 @@ public final class PromoteCommand implements Callable<Integer> {
       throw CommandException.badArguments(
           "--cutover, --dry-run, --abort, --accept-users and --force are mutually exclusive");
     }
-    if (revisionBump < 1 || revisionBump > RevisionBump.MAX) {
+    if (revisionBump != null && (revisionBump < 1 || revisionBump > RevisionBump.MAX)) {
       throw CommandException.badArguments("--bump-revision is out of range: " + revisionBump);
     }
     if (cutover != null) {
@@ -281,6 +281,16 @@ public final class PromoteCommand implements Callable<Integer> {
     return report().getProgress();
   }
 
+  /// Returns what an unverified promotion adds to the revision.
+  private long bump() {
+    if (revisionBump != null) {
+      return revisionBump;
+    }
+    long revision = status().getRevision();
+    return RevisionBump.target(revision + RevisionBump.DEFAULT, System.currentTimeMillis())
+        - revision;
+  }
+
   /// Repeats the request to fence or commit until the standby has carried it out. Returns empty
   /// after the timeout.
   private Optional<StandbyStatus> advance(long attempt, Action action, Duration timeout)
@@ -290,7 +300,7 @@ public final class PromoteCommand implements Callable<Integer> {
         PromoteRequest.newBuilder()
             .setAction(action)
             .setAttempt(attempt)
-            .setRevisionBump(revisionBump)
+            .setRevisionBump(action == Action.COMMIT_UNCONFIRMED ? bump() : 0)
             .build();
     return poll(
         timeout,
@@ -378,7 +388,7 @@ public final class PromoteCommand implements Callable<Integer> {
       }
       Thread.sleep(POLL_INTERVAL.multipliedBy(10));
     }
-    var request = PromoteRequest.newBuilder().setAction(Action.FORCE).setRevisionBump(revisionBump);
+    var request = PromoteRequest.newBuilder().setAction(Action.FORCE).setRevisionBump(bump());
     StandbyStatus promoted = send(request.build());
     if (promoted.getComparison().getDifferentCount() > 0) {
       context.warn(

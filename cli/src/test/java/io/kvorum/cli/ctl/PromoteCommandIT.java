@@ -11,6 +11,7 @@ import io.kvorum.client.core.Get;
 import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.standby.PromoteRequest;
 import io.kvorum.proto.standby.StandbyGrpc;
+import io.kvorum.replica.state.RevisionBump;
 import io.kvorum.server.RunningMember;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Runs `kvorum promote` against a real standby, and checks what it claims to have done.
 @Tag("slow")
 class PromoteCommandIT {
+  private final long startMillis = System.currentTimeMillis();
   @TempDir private Path directory;
   private final CtlFixture ctl = new CtlFixture();
   private RunningMember source;
@@ -101,7 +103,7 @@ class PromoteCommandIT {
     assertThatThrownBy(() -> copy.kv().get(Get.of("lost").revision(lost)).join())
         .hasMessageContaining("compacted");
     assertThat(result.exitCode()).isEqualTo(ExitCode.NOT_VERIFIED);
-    assertThat(result.stdout().toStringUtf8()).isEqualTo("promoted revision=1000000002\n");
+    assertPromotedAtTheFloor(result);
     assertThat(result.stderr()).contains("not verified", "after revision 2");
   }
 
@@ -118,7 +120,14 @@ class PromoteCommandIT {
     restartStandby("lost-site.invalid:2379");
     CtlResult result = ctl.run("promote --force");
     assertThat(result.exitCode()).as(result.stderr()).isEqualTo(ExitCode.NOT_VERIFIED);
-    assertThat(result.stdout().toStringUtf8()).isEqualTo("promoted revision=1000000002\n");
+    assertPromotedAtTheFloor(result);
+  }
+
+  private void assertPromotedAtTheFloor(CtlResult result) {
+    String revision =
+        result.stdout().toStringUtf8().replaceFirst("^promoted revision=(\\d+)\n$", "$1");
+    assertThat(Long.parseLong(revision))
+        .isBetween(RevisionBump.floor(startMillis), RevisionBump.floor(System.currentTimeMillis()));
   }
 
   @Test

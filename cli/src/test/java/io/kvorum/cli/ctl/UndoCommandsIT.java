@@ -41,8 +41,12 @@ class UndoCommandsIT {
 
   @BeforeEach
   void start() throws Exception {
+    start(KvorumServer.builder());
+  }
+
+  private void start(KvorumServer.Builder builder) throws Exception {
     server =
-        KvorumServer.builder()
+        builder
             .features(Features.ALL)
             .dataDir(directory.resolve("data"))
             .ephemeralPorts()
@@ -83,6 +87,26 @@ class UndoCommandsIT {
     put("/app/a", "1");
 
     assertThat(ctl.run(commandLine).stderr()).contains("add --prefix");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"undo /app/ --prefix", "rollback /app/ --prefix --to 3"})
+  void deletedAndCompacted_newClusterIsForced_canStillBeUndone(String commandLine)
+      throws Exception {
+    put("/app/a", "1");
+    put("/app/b", "2");
+    output("del --prefix /app/");
+    long compacted = put("/other", "3");
+    output("compaction " + compacted);
+    stop();
+
+    start(KvorumServer.builder().set("force-new-cluster", "true"));
+
+    assertThat(ctl.run("get /other --rev " + compacted).stderr()).contains("has been compacted");
+    assertThat(output("history /app/ --prefix")).contains("/app/a", "/app/b");
+    assertThat(output("diff --prefix / --since 3")).contains("/app/a", "/other");
+    output(commandLine + " --yes");
+    assertThat(keyValues()).containsExactly("/app/a=1", "/app/b=2", "/other=3");
   }
 
   @Test

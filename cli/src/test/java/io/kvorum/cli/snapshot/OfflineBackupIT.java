@@ -18,6 +18,7 @@ import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +29,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests `kvorum snapshot save --data-dir`, which reads a stopped member's directory.
@@ -195,27 +195,55 @@ class OfflineBackupIT {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "--skip-hash-check=false, 1000000002",
-    "--mark-compacted, 1000000002",
-    "--bump-revision=5, 7"
-  })
-  void backup_restored_reusesNoRevision(String flag, long revision) throws Exception {
+  @ValueSource(strings = {"--skip-hash-check=false", "--bump-revision=1000000000"})
+  void backup_restoredTwice_reusesNoRevision(String flag) throws Exception {
+    Path file = backUpOneKey();
+
+    long first = restoreAndPut(file, "first", flag);
+    long second = restoreAndPut(file, "second", flag);
+
+    assertThat(second - 1).isGreaterThan(first).isLessThan(100_000_000_000_000L);
+  }
+
+  @Test
+  void backupOfARestoredCluster_restoredTwiceAndThenAnOlderOne_reusesNoRevision() throws Exception {
+    Path older = backUpOneKey();
+    Path newer = directory.resolve("newer.db");
+    List<Long> revisions = new ArrayList<>(List.of(restoreAndPut(older, "a", "--mark-compacted")));
+    assertThat(snapshot("save", newer, "--data-dir", directory.resolve("a"))).isZero();
+
+    revisions.add(restoreAndPut(newer, "b", "--mark-compacted"));
+    revisions.add(restoreAndPut(newer, "c", "--mark-compacted"));
+    revisions.add(restoreAndPut(older, "d", "--mark-compacted"));
+
+    assertThat(revisions).isSorted().doesNotHaveDuplicates();
+  }
+
+  @Test
+  void amountBeyondTheClock_restored_isAddedInFull() throws Exception {
+    assertThat(restoreAndPut(backUpOneKey(), "far", "--bump-revision=" + (1L << 50)))
+        .isGreaterThan(1L << 50);
+  }
+
+  private Path backUpOneKey() throws Exception {
     Path data = directory.resolve("stopped");
     Path file = directory.resolve("backup.db");
-    Path restored = directory.resolve("restored");
     put(member(data), "key");
     assertThat(snapshot("save", file, "--data-dir", data)).isZero();
+    return file;
+  }
 
-    assertThat(snapshot("restore", file, "--data-dir", restored, flag)).isZero();
-
-    try (KvorumServer server = member(restored).start();
+  /// Restores a member, and returns the revision of its first put.
+  private long restoreAndPut(Path file, String name, String flag) throws Exception {
+    assertThat(snapshot("restore", file, "--data-dir", directory.resolve(name), flag)).isZero();
+    try (KvorumServer server = member(directory.resolve(name)).start();
         RpcClient client = RpcClient.of(server.endpoint().toString())) {
-      var current = client.kv().get("key").join();
-      assertThat(current.getCount()).isOne();
-      assertThat(current.getHeader().getRevision()).isEqualTo(revision);
-      assertThatThrownBy(() -> client.kv().get(Get.of("key").revision(3)).join())
+      var restored = client.kv().get("key").join();
+      assertThat(restored.getCount()).isOne();
+      long before = restored.getHeader().getRevision() - 1;
+      assertThatThrownBy(() -> client.kv().get(Get.of("key").revision(before)).join())
           .hasMessageContaining("compacted");
+      return client.kv().put(name, "").join().getHeader().getRevision();
     }
   }
 

@@ -90,7 +90,7 @@ class SnapshotMessagesIT {
             "Selected the state at revision 3, as of ",
             "Restoring the base backup at revision ",
             "Restored " + archive() + " into " + restored + ".",
-            "The member will start at revision 2000000000",
+            "The cluster will raise its revision when it starts",
             "so that clients reload",
             "\n  kvorum server --name default --data-dir " + restored + "\n");
   }

@@ -13,9 +13,6 @@ import java.util.List;
 
 /// The steps that move the store to a new member through a backup or an archive.
 record BackupSteps(Chain chain) {
-  /// A restore from an archive counts its bump from a multiple of this.
-  private static final long ARCHIVE_ROUNDING = 1_000_000_000;
-
   void restoreOnlineBackup() throws IOException {
     long oldest = changeOnlyKeys();
     Path backup = chain.saveOnlineBackup();
@@ -43,18 +40,29 @@ record BackupSteps(Chain chain) {
 
   private void restoreFile(Path backup, long oldestRevision) throws IOException {
     long latest = chain.model.revision();
+    chain.noteRevision();
     List<String> flags = new ArrayList<>();
     if (chain.random.nextInt(3) == 0) {
       long revision = chain.random.nextLong(oldestRevision, latest + 1);
       flags.add("--to-revision=" + revision);
       chain.model.rewindTo(revision);
     }
-    if (chain.random.nextInt(4) == 0) {
-      chain.model.bumpTo(latest + Chain.DEFAULT_BUMP);
-    } else {
-      flags.addAll(maybeBump(latest));
+    restoreAndStart(backup, flags, latest);
+  }
+
+  /// Restores with the default bump, another, or none.
+  private void restoreAndStart(Path source, List<String> flags, long fromRevision)
+      throws IOException {
+    boolean isDefault = chain.random.nextInt(4) == 0;
+    long bump = isDefault ? 1 : pickBump();
+    if (!isDefault) {
+      flags.addAll(bumpFlags(bump));
     }
-    chain.node = chain.startKvorum(restore(chain.kvorum, backup, flags));
+    chain.node = chain.startKvorum(restore(chain.kvorum, source, flags));
+    if (bump > 0) {
+      chain.acceptBump(fromRevision + bump);
+      chain.model.forgetUndoWindow();
+    }
   }
 
   /// Restores with etcd's tool, and starts either server on the result.
@@ -96,6 +104,7 @@ record BackupSteps(Chain chain) {
     awaitArchived();
     chain.stopOrKill(chain.node);
     long latest = chain.model.revision();
+    chain.noteRevision();
     chain.model = restored;
 
     List<String> flags = new ArrayList<>();
@@ -106,17 +115,17 @@ record BackupSteps(Chain chain) {
       restored.rewindTo(chain.random.nextLong(oldest, restored.revision() + 1));
       flags.add("--to-revision=" + restored.revision());
     }
-    flags.addAll(maybeBump(Math.ceilDiv(latest, ARCHIVE_ROUNDING) * ARCHIVE_ROUNDING));
     Path source = chain.node.member().archive();
-    if (chain.random.nextInt(4) == 0) {
-      Path file = chain.newFile("backup");
-      flags.addAll(0, Chain.strings("restore", source, "--output", file));
-      chain.note("  %s", flags);
-      chain.kvorum.snapshot(flags);
-      source = file;
-      flags = List.of("--bump-revision=0");
+    if (chain.random.nextInt(4) > 0) {
+      restoreAndStart(source, flags, restored.revision());
+      return;
     }
-    chain.node = chain.startKvorum(restore(chain.kvorum, source, flags));
+    Path file = chain.newFile("backup");
+    flags.addAll(maybeBump(latest));
+    flags.addAll(0, Chain.strings("restore", source, "--output", file));
+    chain.note("  %s", flags);
+    chain.kvorum.snapshot(flags);
+    chain.node = chain.startKvorum(restore(chain.kvorum, file, bumpFlags(0)));
   }
 
   private void awaitArchived() {
@@ -135,14 +144,24 @@ record BackupSteps(Chain chain) {
         && findings.stream().anyMatch(it -> it.getSeverity() == Finding.Severity.OK);
   }
 
-  /// Returns the flags for a bump or for none, and applies it to the model.
+  /// Returns the flags for a bump or for none, and applies it to the model, for a tool that adds
+  /// exactly that amount.
   private List<String> maybeBump(long fromRevision) {
-    if (chain.random.nextInt(3) > 0) {
-      return List.of("--bump-revision=0");
+    long bump = pickBump();
+    if (bump > 0) {
+      chain.model.bumpTo(fromRevision + bump);
     }
-    long bump = chain.random.nextLong(1, 1_000);
-    chain.model.bumpTo(fromRevision + bump);
-    return List.of("--bump-revision=" + bump, "--mark-compacted");
+    return bumpFlags(bump);
+  }
+
+  private long pickBump() {
+    return chain.random.nextInt(3) > 0 ? 0 : chain.random.nextLong(1, 1_000);
+  }
+
+  private static List<String> bumpFlags(long bump) {
+    return bump == 0
+        ? List.of("--bump-revision=0")
+        : List.of("--bump-revision=" + bump, "--mark-compacted");
   }
 
   private Member restore(Program program, Path source, List<String> flags) throws IOException {

@@ -1,9 +1,12 @@
 package io.kvorum.chain;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kvorum.e2e.Directories;
 import io.kvorum.e2e.Processes;
 import io.kvorum.proto.etcd.HashRequest;
 import io.kvorum.proto.etcd.MemberUpdateRequest;
+import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.StatusRequest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,9 +28,8 @@ import java.util.stream.Stream;
 final class Chain implements AutoCloseable {
   static final int STEPS = 6;
 
-  /// What a restore adds to the revision, unless it is given an amount. A forced recovery adds
-  /// half.
-  static final long DEFAULT_BUMP = 1_000_000_000;
+  /// Lua prints only 14 digits.
+  private static final long MAX_REVISION = 100_000_000_000_000L;
 
   /// The files that released builds have written, and the key of the encrypted archives.
   static final Path RELEASES =
@@ -56,6 +58,7 @@ final class Chain implements AutoCloseable {
   private final String baseInterval;
   private final List<Node> startedNodes = new ArrayList<>();
   private final List<String> story = new ArrayList<>();
+  private long highestRevision;
   private int fileCount;
 
   Chain(long seed, Path directory, Program kvorum, Optional<Program> released) {
@@ -136,7 +139,21 @@ final class Chain implements AutoCloseable {
     var _ = node.client().cluster().memberUpdate(update.build());
   }
 
+  /// Takes the revision that [#node] has chosen by the clock into the model. It must be at least
+  /// `minimum`, and beyond all that the chain has used, even those that it has discarded.
+  void acceptBump(long minimum) {
+    long revision = header(node).getRevision();
+    assertThat(revision).isGreaterThan(highestRevision).isBetween(minimum, MAX_REVISION);
+    model.bumpTo(revision);
+  }
+
+  /// Records that the model's revision has been used, before a step discards it.
+  void noteRevision() {
+    highestRevision = Math.max(highestRevision, model.revision());
+  }
+
   void compare(Node other) throws Exception {
+    noteRevision();
     new ModelComparison(other.client()).assertEqualTo(model);
   }
 
@@ -221,12 +238,11 @@ final class Chain implements AutoCloseable {
   }
 
   static long id(Node running) {
-    return running
-        .client()
-        .maintenance()
-        .status(StatusRequest.getDefaultInstance())
-        .getHeader()
-        .getMemberId();
+    return header(running).getMemberId();
+  }
+
+  private static ResponseHeader header(Node running) {
+    return running.client().maintenance().status(StatusRequest.getDefaultInstance()).getHeader();
   }
 
   /// Adds a line to the message of a failure.

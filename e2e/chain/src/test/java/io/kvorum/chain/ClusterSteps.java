@@ -108,15 +108,16 @@ record ClusterSteps(Chain chain) {
     }
     survivor.kill();
     Member member = survivor.member().withoutExtraSettings().with("force-new-cluster", true);
-    if (chain.random.nextBoolean()) {
+    boolean keepsRevision = chain.random.nextBoolean();
+    if (keepsRevision) {
       member = member.with("force-new-cluster-bump", 0);
-    } else {
-      chain.model.bumpTo(chain.model.revision() + Chain.DEFAULT_BUMP / 2);
-      chain.model.forgetUndoWindow();
     }
     chain.startKvorum(member).kill();
     // As in the runbook. The flag would not act again before a start without it.
     chain.node = chain.startKvorum(member.withoutExtraSettings());
+    if (!keepsRevision) {
+      chain.acceptBump(chain.model.revision() + 1);
+    }
   }
 
   /// Adds a voter.

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /// What a store must contain: a full copy of the keys at every revision, the events that led to it,
 /// and the current leases, users and roles. It shares no code with the server.
@@ -85,16 +86,22 @@ final class StoreModel {
     return Math.min(compacted, undoLimit);
   }
 
+  /// Returns the revisions from [#oldestUndoable] on, without those that a bump has skipped.
+  List<Long> undoableRevisions() {
+    return List.copyOf(states.tailMap(oldestUndoable()).keySet());
+  }
+
+  /// Returns the events of all revisions after `revision`.
+  Stream<Event> eventsAfter(long revision) {
+    return events.tailMap(revision, false).values().stream().flatMap(List::stream);
+  }
+
   NavigableMap<ByteString, KeyValue> keys() {
     return keysAt(revision());
   }
 
   NavigableMap<ByteString, KeyValue> keysAt(long revision) {
-    return requireNonNull(states.get(revision));
-  }
-
-  List<Event> eventsAt(long revision) {
-    return requireNonNull(events.get(revision));
+    return requireNonNull(states.floorEntry(revision)).getValue();
   }
 
   List<ByteString> keysOf(long lease) {

@@ -19,7 +19,9 @@ record UndoSteps(Chain chain) {
 
   /// Reverts one revision, which may have been compacted.
   void undo() throws IOException {
-    long revision = pickTarget() + 1;
+    long target = pickTarget();
+    long revision =
+        chain.model.eventsAfter(target).findFirst().orElseThrow().getKv().getModRevision();
     run("undo", RandomWrites.PREFIX, "--prefix", "--rev=" + revision);
     chain.model.apply(revert(revision - 1, revision));
   }
@@ -32,7 +34,8 @@ record UndoSteps(Chain chain) {
 
   void purge() throws IOException {
     StoreModel model = chain.model;
-    long revision = chain.random.nextLong(model.oldestUndoable(), model.revision() + 1);
+    List<Long> revisions = model.undoableRevisions();
+    long revision = revisions.get(chain.random.nextInt(revisions.size()));
     try {
       run("purge", revision);
     } catch (IOException e) {
@@ -58,7 +61,8 @@ record UndoSteps(Chain chain) {
   /// Returns a revision that the member must still have, and that is not the current one.
   private long pickTarget() {
     chain.writes().changeKeys();
-    return chain.random.nextLong(chain.model.oldestUndoable(), chain.model.revision());
+    List<Long> revisions = chain.model.undoableRevisions();
+    return revisions.get(chain.random.nextInt(revisions.size() - 1));
   }
 
   /// Returns the writes that undo the changes after `target` and up to `base`. Keys with a lease,
@@ -85,12 +89,7 @@ record UndoSteps(Chain chain) {
   }
 
   private boolean hasChangedAfter(ByteString key, long base) {
-    for (long revision = base + 1; revision <= chain.model.revision(); revision++) {
-      if (chain.model.eventsAt(revision).stream().anyMatch(it -> it.getKv().getKey().equals(key))) {
-        return true;
-      }
-    }
-    return false;
+    return chain.model.eventsAfter(base).anyMatch(it -> it.getKv().getKey().equals(key));
   }
 
   private void run(Object... arguments) throws IOException {

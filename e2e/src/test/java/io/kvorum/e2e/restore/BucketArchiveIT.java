@@ -10,6 +10,7 @@ import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.S3Server;
 import io.kvorum.e2e.Seeds;
 import io.kvorum.e2e.ServerKind;
+import io.kvorum.e2e.ServerProcess;
 import io.kvorum.e2e.Tmpfs;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
@@ -228,16 +229,20 @@ class BucketArchiveIT {
         .until(() -> cluster.leader().process().metric("kvorum_backup_last_size_bytes") > 0);
     assertThat(failed(snapshot("verify", ARCHIVE, "--identity", identity)))
         .contains("--incarnation");
-    assertThat(
-            failed(
-                snapshot(
-                    "restore",
-                    ARCHIVE,
-                    "--incarnation",
-                    incarnation,
-                    "--data-dir",
-                    directory.resolve("again"))))
-        .contains("already used the revisions", "--bump-revision 2000000000");
+    succeeded(
+        snapshot(
+            "restore",
+            ARCHIVE,
+            "--incarnation",
+            incarnation,
+            "--identity",
+            identity,
+            "--data-dir",
+            directory.resolve("again/default.etcd")));
+    try (ServerProcess again = ServerProcess.kvorum(directory.resolve("again"))) {
+      assertThat(readAll(KVGrpc.newBlockingStub(again.channel())).getHeader().getRevision())
+          .isGreaterThan(readAll(cluster.leader().kv()).getHeader().getRevision());
+    }
   }
 
   private Result restore(Cluster cluster, ClusterMember member, String option) throws Exception {

@@ -111,14 +111,29 @@ class EtcdImportIT {
 
   @Test
   @Tag("full")
-  void sameBackup_restoredByEitherTool_hasTheSameFingerprint() throws Exception {
-    restore("--bump-revision=1000000000", "--mark-compacted");
+  void sameBackup_restoredByEitherToolWithoutABump_hasTheSameFingerprint() throws Exception {
+    restore();
     Path other = directory.resolve("other");
     List<String> restore = ServerKind.snapshotCommand("restore");
-    restore.addAll(List.of(backup(), "--data-dir=" + other.resolve("default.etcd")));
+    restore.addAll(
+        List.of(backup(), "--bump-revision=0", "--data-dir=" + other.resolve("default.etcd")));
     Processes.run(restore);
 
     assertThat(loggedFingerprint(directory)).isEqualTo(loggedFingerprint(other));
+  }
+
+  /// Only Kvorum's member would go on to raise its revision by the clock.
+  @Test
+  @Tag("full")
+  void sameBackup_restoredByEitherToolWithABump_hasDifferentFingerprints() throws Exception {
+    restore("--bump-revision=1000", "--mark-compacted");
+    Path other = directory.resolve("other");
+    List<String> restore = ServerKind.snapshotCommand("restore");
+    restore.addAll(
+        List.of(backup(), "--bump-revision=1000", "--data-dir=" + other.resolve("default.etcd")));
+    Processes.run(restore);
+
+    assertThat(loggedFingerprint(directory)).isNotEqualTo(loggedFingerprint(other));
   }
 
   private static String loggedFingerprint(Path directory) throws IOException {

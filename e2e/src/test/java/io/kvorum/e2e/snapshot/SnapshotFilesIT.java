@@ -100,8 +100,10 @@ class SnapshotFilesIT {
     }
 
     List<String> restore = ServerKind.snapshotCommand("restore");
-    restore.addAll(List.of(file.toString(), "--data-dir=" + directory.resolve("restored")));
-    assertThat(run(restore)).contains("at revision 1000000002", "a --bump-revision above");
+    restore.addAll(
+        List.of(
+            file.toString(), "--bump-revision=0", "--data-dir=" + directory.resolve("restored")));
+    assertThat(run(restore)).contains("will start at revision 2.");
   }
 
   @Test

@@ -6,10 +6,12 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
+import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.replica.state.RevisionBump;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.zip.CRC32C;
@@ -17,22 +19,12 @@ import java.util.zip.CRC32C;
 /// Creates a new member's data directory from an archive. Members that are restored from the same
 /// objects, with the same initial cluster, revision, and bump, form one cluster.
 ///
-/// @param revisionBump 0 to keep the restored revision. Otherwise, the timeline's highest revision
-///   is rounded up to a multiple of a billion, and the store starts this far beyond that, with its
-///   history compacted. A client that resumes a watch from before the restore then gets an error,
-///   and relists
+/// @param revisionBump 0 to keep the restored revision. Otherwise, the store starts this far beyond
+///   it, with its history compacted, and the cluster raises the revision to the
+///   [floor][RevisionBump] when it forms. A client that resumes a watch from before the restore
+///   then gets an error, and relists
 public record ArchiveRestore(
     ArchiveReader reader, Timeline.Plan plan, long revisionBump, BackupRestore.Target target) {
-  /// The multiple that a bump counts from. The members are restored one at a time, perhaps while
-  /// the old cluster still adds to the archive. Coarse rounding makes it very likely that they all
-  /// arrive at the same revision anyway.
-  private static final long ROUNDING = 1_000_000_000;
-
-  /// Returns the revision that a bump counts from, for a timeline that ends at `lastRevision`.
-  public static long roundUp(long lastRevision) {
-    return Math.ceilDiv(lastRevision, ROUNDING) * ROUNDING;
-  }
-
   /// Creates the member, which is durable on return. If this fails, no member is created.
   ///
   /// @return the store's current revision
@@ -54,13 +46,14 @@ public record ArchiveRestore(
     ArchiveReader.Restored restored = reader.restore(plan, store, listener);
     try (MvccStore keys = restored.store()) {
       ApplyBatch batch = keys.newBatch();
-      if (revisionBump > 0) {
-        RevisionBump.skipTo(roundUp(plan.timeline().lastRevision()) + revisionBump, batch);
+      List<Member> members = target.bootstrap().members();
+      long revision = batch.currentRevision() + revisionBump;
+      if (revisionBump == 0) {
+        ClusterState.bootstrap(batch, members, fingerprint(restored.plan(), revision));
+      } else {
+        RevisionBump.skipTo(revision, batch);
+        ClusterState.bootstrapWithBump(batch, members, fingerprint(restored.plan(), revision));
       }
-      ClusterState.bootstrap(
-          batch,
-          target.bootstrap().members(),
-          fingerprint(restored.plan(), batch.currentRevision()));
       batch.commit(BackupRestore.RESTORED_ENTRY_ID.index(), BackupRestore.RESTORED_ENTRY_ID.term());
       reclaim(keys);
       return keys.currentRevision();

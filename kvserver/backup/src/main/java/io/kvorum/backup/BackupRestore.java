@@ -21,6 +21,7 @@ import io.kvorum.replica.limits.MemoryDefaults;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.standby.FenceIds;
 import io.kvorum.replica.state.ClusterState;
+import io.kvorum.replica.state.RevisionBump;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +39,8 @@ import java.util.function.LongConsumer;
 /// @param toRevision the revision whose keys are restored, if not the backup's latest
 /// @param revisionBump the amount added to the backup's latest revision, which clients may have
 ///   seen even if it is not restored. If non-zero, the store is also compacted at the new revision,
-///   so that clients' watchers and caches detect the restore
+///   so that clients' watchers and caches detect the restore, and the cluster raises the revision
+///   to the [floor][RevisionBump] when it forms
 public record BackupRestore(
     Path file, DigestPolicy digest, OptionalLong toRevision, long revisionBump, Target target) {
   /// The log position of every restored member. Members bootstrapped without a backup start empty
@@ -213,7 +215,11 @@ public record BackupRestore(
       }
       ApplyBatch batch = store.newBatch();
       // Drop the backup's alarms, which refer to members of another cluster.
-      ClusterState.bootstrap(batch, bootstrapInfo.members(), fingerprint.get());
+      if (revisionBump == 0) {
+        ClusterState.bootstrap(batch, bootstrapInfo.members(), fingerprint.get());
+      } else {
+        ClusterState.bootstrapWithBump(batch, bootstrapInfo.members(), fingerprint.get());
+      }
       batch.commit(RESTORED_ENTRY_ID.index(), RESTORED_ENTRY_ID.term());
       return store.currentRevision();
     }

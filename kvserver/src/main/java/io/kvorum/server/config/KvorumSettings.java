@@ -65,10 +65,10 @@ public final class KvorumSettings {
       ROWS.add(
           "force-new-cluster-bump",
           INT.check(bump -> bump >= 0 && bump <= RevisionBump.MAX, "must be between 0 and 2^60"),
-          Long.toString(RevisionBump.FORCED_DEFAULT),
+          Long.toString(RevisionBump.DEFAULT),
           NOT_COMPARED,
-          "Amount that `--force-new-cluster` adds to the revision before it compacts the history."
-              + " 0 keeps both.");
+          "Least amount that `--force-new-cluster` adds to the revision, which it raises by the"
+              + " clock before it compacts the history. 0 keeps both.");
   public static final Setting<Optional<Path>> BOOTSTRAP_MARKER =
       ROWS.add(
           "bootstrap-marker",

@@ -209,7 +209,7 @@ final class HandshakeCodec {
           "different incarnation: the peer has %s and this member has %s, so they were formed, restored or forced separately"
                   .formatted(incarnation, self.incarnation())
               + (incarnation.mayBeRestoredAlongWith(self.incarnation())
-                  ? "; restore all members from the same file, with the same --to-revision and --bump-revision, whose default is 0 only in etcdutl"
+                  ? "; restore all members from the same file, with the same tool, --to-revision, and --bump-revision"
                   : ""));
     }
     if (reply.getResult() == HandshakeReply.Result.FORKED_HISTORY

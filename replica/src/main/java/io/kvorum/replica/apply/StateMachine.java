@@ -1,11 +1,14 @@
 package io.kvorum.replica.apply;
 
+import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.rocks.RevisionMetadata;
 import io.kvorum.replica.auth.AuthCommands;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.auth.SimpleTokenProvider;
 import io.kvorum.replica.command.ApplyContext;
 import io.kvorum.replica.command.ApplyResult;
+import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.command.IncompatibleVersionException;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.kv.KvCommands;
@@ -107,7 +110,16 @@ final class StateMachine {
   private ApplyResult changeMembers(MemberChange change, ApplyContext applyContext) {
     long bump = change.getSoleMember().getRevisionBump();
     if (bump > 0 && !standby.isStandby()) {
-      RevisionBump.skipTo(applyContext.batch().currentRevision() + bump, applyContext.batch());
+      ApplyBatch batch = applyContext.batch();
+      long minimum = batch.currentRevision() + bump;
+      long timeMillis = applyContext.command().getTimeMillis();
+      if (clusterState().featureLevel() < FeatureLevel.SKIPPED_REVISIONS) {
+        RevisionBump.skipTo(minimum, batch);
+      } else {
+        batch.skipTo(
+            RevisionBump.target(minimum, timeMillis),
+            new RevisionMetadata(timeMillis, "", RevisionMetadata.Cause.INTERNAL));
+      }
     }
     return members.execute(change, applyContext);
   }

@@ -11,7 +11,11 @@ public final class FeatureLevel {
   /// leader, it would report a gap, and as a tool, it could not restore the archive.
   public static final int COMPRESSED_BASES = 2;
 
-  private static final int LATEST = COMPRESSED_BASES;
+  /// A forced recovery takes its revision from the clock, and keeps the undo window. An earlier
+  /// build would take the skipped revisions in that window for lost data.
+  public static final int SKIPPED_REVISIONS = 3;
+
+  private static final int LATEST = SKIPPED_REVISIONS;
 
   private FeatureLevel() {}
 

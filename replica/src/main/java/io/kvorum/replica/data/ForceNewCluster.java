@@ -13,17 +13,22 @@ import io.kvorum.raft.log.RecoveredLog;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.peer.KnownPeers;
 import io.kvorum.raft.recovery.Incarnation;
+import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.command.CommandCodec;
+import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.ProposalId;
 import io.kvorum.replica.data.MemberStorage.ForcedRecovery;
+import io.kvorum.replica.proto.command.ClusterVersion;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberChange;
 import io.kvorum.replica.state.ClusterState;
 import java.io.IOException;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +39,9 @@ import org.slf4j.LoggerFactory;
 /// commit index to that entry. The log then looks as if the member had won an election and
 /// committed the change, so startup proceeds normally. The entry starts a new incarnation, and a
 /// marker keeps later starts from appending another.
+///
+/// If the entry bumps the revision, one that raises the feature level precedes it. An earlier build
+/// thus stops before it would apply the bump in another way.
 final class ForceNewCluster {
   private static final Logger log = LoggerFactory.getLogger(ForceNewCluster.class);
 
@@ -57,17 +65,19 @@ final class ForceNewCluster {
   /// Durably appends the entry and logs a warning.
   ///
   /// @param storedState the cluster state at the applied index
+  /// @param version this member's API version, which is the cluster's from now on
   /// @throws DataDirectoryException if the member has no data to start a cluster from
   static void apply(
       OpenedLog openedLog,
       DataDirectory directory,
       ClusterState storedState,
-      ForcedRecovery recovery)
+      ForcedRecovery recovery,
+      ApiVersion version)
       throws IOException, DataDirectoryException {
     RecoveredLog recovered = openedLog.recoveredLog();
     StoreIdentity identity = directory.identity();
     long incarnationId = Incarnation.newId(new SecureRandom());
-    Persist entry = buildWrite(recovered, identity, recovery, incarnationId);
+    Persist entry = buildWrite(recovered, identity, recovery, version, incarnationId);
     log.atWarn()
         .addKeyValue("cluster-id", Long.toHexString(identity.clusterId()))
         .addKeyValue("local-member-id", identity.memberId())
@@ -87,9 +97,13 @@ final class ForceNewCluster {
     StoreIdentity.replaceFile(files, MARKER, "");
   }
 
-  /// Returns the log write: the entry, and a hard state that commits it and all earlier entries.
+  /// Returns the log write: the entries, and a hard state that commits them and all earlier ones.
   static Persist buildWrite(
-      RecoveredLog recovered, StoreIdentity identity, ForcedRecovery recovery, long incarnationId)
+      RecoveredLog recovered,
+      StoreIdentity identity,
+      ForcedRecovery recovery,
+      ApiVersion version,
+      long incarnationId)
       throws DataDirectoryException {
     if (recovered.lastIndex() <= BootstrapInfo.BOOTSTRAP_ENTRY.index()) {
       throw new DataDirectoryException(
@@ -99,7 +113,27 @@ final class ForceNewCluster {
               + " from");
     }
     long term = recovered.hardState().termAndVote().term() + 1;
-    EntryId id = new EntryId(term, recovered.lastIndex() + 1);
+    List<Entry> entries = new ArrayList<>();
+    BiConsumer<EntryKind, LogCommand.Builder> append =
+        (kind, command) -> {
+          int sequence = entries.size() + 1;
+          var proposer = new ProposalId.Proposer(identity.memberId(), recovered.bootEpoch());
+          ByteString payload =
+              CommandCodec.encode(
+                  Principal.MEMBER,
+                  command,
+                  new ProposalId(proposer, sequence),
+                  recovery.timeMillis());
+          entries.add(
+              new Entry(new EntryId(term, recovered.lastIndex() + sequence), kind, payload));
+        };
+    if (recovery.revisionBump() > 0) {
+      var level =
+          ClusterVersion.newBuilder()
+              .setVersion(version.toString())
+              .setFeatureLevel(FeatureLevel.SKIPPED_REVISIONS);
+      append.accept(EntryKind.NORMAL, LogCommand.newBuilder().setClusterVersion(level));
+    }
     MemberChange.Builder change =
         MemberChange.newBuilder()
             .setSoleMember(
@@ -108,16 +142,12 @@ final class ForceNewCluster {
                     .addAllPeerUrls(recovery.peerUrls())
                     .setRevisionBump(recovery.revisionBump())
                     .setIncarnationId(incarnationId));
-    ProposalId proposal =
-        new ProposalId(new ProposalId.Proposer(identity.memberId(), recovered.bootEpoch()), 1);
-    ByteString payload =
-        CommandCodec.encode(
-            Principal.MEMBER, LogCommand.newBuilder().setMemberChange(change), proposal, 0);
+    append.accept(EntryKind.CONFIGURATION, LogCommand.newBuilder().setMemberChange(change));
+    TermAndVote ownTerm = new TermAndVote(term, Optional.of(identity.memberId()));
     return new Persist(
         1,
-        Optional.of(
-            new HardState(new TermAndVote(term, Optional.of(identity.memberId())), id.index())),
-        List.of(new Entry(id, EntryKind.CONFIGURATION, payload)),
+        Optional.of(new HardState(ownTerm, entries.getLast().id().index())),
+        entries,
         Optional.empty());
   }
 

@@ -62,8 +62,9 @@ public record MemberStorage(
   /// How to force a new cluster.
   ///
   /// @param peerUrls this member's peer URLs, needed if it had been removed from the cluster
-  /// @param revisionBump the amount to add to the revision, or 0 to keep it and the history
-  public record ForcedRecovery(List<String> peerUrls, long revisionBump) {}
+  /// @param revisionBump the least amount to add to the revision, or 0 to keep it and the history
+  /// @param timeMillis the current time, from which the new revision follows
+  public record ForcedRecovery(List<String> peerUrls, long revisionBump, long timeMillis) {}
 
   /// Opens the log and the store in `directory`, creating them if the directory is new. Takes
   /// ownership of `directory`, even on failure.
@@ -126,7 +127,8 @@ public record MemberStorage(
           storeAndLog.openedLog(),
           directory,
           loadClusterState(storeAndLog.store(), options),
-          options.forceNewCluster().orElseThrow());
+          options.forceNewCluster().orElseThrow(),
+          options.version());
     }
   }
 

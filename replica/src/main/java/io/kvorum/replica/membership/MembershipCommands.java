@@ -1,5 +1,6 @@
 package io.kvorum.replica.membership;
 
+import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.command.ApiVersion;
@@ -17,6 +18,7 @@ import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.state.ClusterMetaKey;
 import io.kvorum.replica.state.ClusterState;
+import io.kvorum.replica.state.RevisionBump;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -50,8 +52,12 @@ public final class MembershipCommands {
   }
 
   /// Stores the name, client URLs, and settings published by a member, unless it has since been
-  /// removed. The first such command also gives the incarnation its ID.
+  /// removed. The first such command also gives the incarnation its ID, and a restored cluster its
+  /// revision. No client is served before that.
   public ApplyResult execute(MemberAttributes attributes, ApplyContext applyContext) {
+    if (membership.getAwaitsRevisionFloor()) {
+      raiseRevisionToFloor(applyContext);
+    }
     if (membership.getIncarnationId() == 0) {
       store(
           membership.toBuilder().setIncarnationId(attributes.getIncarnationId()).build(),
@@ -71,6 +77,19 @@ public final class MembershipCommands {
                 applyContext));
     return new ApplyResult.Applied(
         MemberAttributes.getDefaultInstance(), applyContext.batch().currentRevision());
+  }
+
+  private void raiseRevisionToFloor(ApplyContext applyContext) {
+    ApplyBatch batch = applyContext.batch();
+    RevisionBump.skipTo(
+        RevisionBump.target(batch.currentRevision(), applyContext.command().getTimeMillis()),
+        batch);
+    store(
+        membership.toBuilder()
+            .setVersion(ClusterState.FORMAT_VERSION)
+            .clearAwaitsRevisionFloor()
+            .build(),
+        applyContext);
   }
 
   /// Stores the peer URLs of a member.

@@ -31,6 +31,10 @@ public record ClusterState(
   /// The storage format version of the membership, cluster version and standby records.
   public static final int FORMAT_VERSION = 1;
 
+  /// The format of a membership that awaits the revision floor. A build that would serve without
+  /// raising the revision refuses it.
+  private static final int AWAITING_FORMAT_VERSION = 2;
+
   private static final Comparator<Member> BY_ID =
       (a, b) -> Long.compareUnsigned(a.getId(), b.getId());
 
@@ -49,7 +53,9 @@ public record ClusterState(
         meta.apply(ClusterMetaKey.MEMBERSHIP.key())
             .map(bytes -> ClusterMetaKey.MEMBERSHIP.parse(bytes, Membership.parser()))
             .orElseThrow(() -> new InvariantViolationException("the store was never bootstrapped"));
-    ClusterMetaKey.MEMBERSHIP.checkFormat(membership.getVersion(), FORMAT_VERSION);
+    ClusterMetaKey.MEMBERSHIP.checkFormat(
+        membership.getVersion(),
+        membership.getAwaitsRevisionFloor() ? AWAITING_FORMAT_VERSION : FORMAT_VERSION);
     Optional<ClusterVersion> version =
         meta.apply(ClusterMetaKey.CLUSTER_VERSION.key())
             .map(bytes -> ClusterMetaKey.CLUSTER_VERSION.parse(bytes, ClusterVersion.parser()));
@@ -145,6 +151,20 @@ public record ClusterState(
         Membership.newBuilder()
             .setVersion(FORMAT_VERSION)
             .setIncarnationOrigin(backupFingerprint)
+            .build();
+    batch.putMeta(ClusterMetaKey.MEMBERSHIP.key(), withMembers(empty, members).toByteString());
+  }
+
+  /// Like [#bootstrap(ApplyBatch, List, long)], for a cluster whose first command is to raise its
+  /// revision to the [floor][RevisionBump]. The fingerprint changes too, because a member that was
+  /// restored to the same revision by another tool would not do that.
+  public static void bootstrapWithBump(
+      ApplyBatch batch, List<Member> members, long backupFingerprint) {
+    Membership empty =
+        Membership.newBuilder()
+            .setVersion(AWAITING_FORMAT_VERSION)
+            .setAwaitsRevisionFloor(true)
+            .setIncarnationOrigin(backupFingerprint << 1)
             .build();
     batch.putMeta(ClusterMetaKey.MEMBERSHIP.key(), withMembers(empty, members).toByteString());
   }

@@ -6,6 +6,7 @@ import io.kvorum.raft.EntryId;
 import io.kvorum.raft.HardState;
 import io.kvorum.raft.log.RecoveredLog;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.replica.command.ApiVersion;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -23,7 +24,11 @@ class ForceNewClusterTest {
 
     assertThatThrownBy(() ->
             ForceNewCluster.buildWrite(
-                empty, identity, new MemberStorage.ForcedRecovery(List.of(), 0), 7))
+                empty,
+                identity,
+                new MemberStorage.ForcedRecovery(List.of(), 0, 0),
+                ApiVersion.parse("3.7.0").orElseThrow(),
+                7))
         .isInstanceOf(DataDirectoryException.class)
         .hasMessageContaining("received none of its data");
   }

@@ -43,6 +43,7 @@ final class Ledger {
   private final Map<String, Write> writes = new LinkedHashMap<>();
   private final Map<Long, Write> writesByRevision = new HashMap<>();
   private final List<Promotion> promotions = new ArrayList<>();
+  private boolean hasForced;
   private final Map<Site, Long> disarmedMillis = new HashMap<>();
   private final Map<Site, Set<Long>> activeFences = new HashMap<>();
   private final Map<Site, Integer> raisedFences = new HashMap<>();
@@ -93,6 +94,11 @@ final class Ledger {
     String key = "w" + writes.size();
     writes.put(key, new Write(key, site, platform.nowMillis()));
     return key;
+  }
+
+  /// A restore skips as many revisions as a forced promotion, but excuses nothing by that.
+  synchronized void onForcedPromotion() {
+    hasForced = true;
   }
 
   synchronized void onPromotion(Promotion promotion) {
@@ -229,7 +235,7 @@ final class Ledger {
     if (write.site.mayHaveLost(write.key, write.sentMillis)) {
       return Optional.of(Excuse.DESTROYED_OR_UNDETECTABLY_ROLLED_BACK);
     }
-    if (write.revision / FORCE_BUMP != revision / FORCE_BUMP) {
+    if (hasForced && write.revision / FORCE_BUMP != revision / FORCE_BUMP) {
       return Optional.of(Excuse.FORCED_PROMOTION);
     }
     boolean isBumped = write.revision / UNCONFIRMED_BUMP != revision / UNCONFIRMED_BUMP;

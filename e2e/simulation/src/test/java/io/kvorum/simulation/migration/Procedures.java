@@ -106,6 +106,7 @@ final class Procedures {
 
   void force() {
     long bump = Ledger.FORCE_BUMP * platform.random().nextInt(1, 100_000);
+    ledger.onForcedPromotion();
     Job command = startPromote(Optional.empty(), "--force", "--bump-revision=" + bump);
     platform.await(15_000, () -> !command.isRunning());
   }

@@ -89,7 +89,8 @@ public final class Bootstrapper {
                 ? Optional.of(
                     new MemberStorage.ForcedRecovery(
                         MemberIds.sortedUrls(config.identity().advertisedUrls().peerUrls()),
-                        config.get(FORCE_NEW_CLUSTER_BUMP)))
+                        config.get(FORCE_NEW_CLUSTER_BUMP),
+                        System.currentTimeMillis()))
                 : Optional.empty()));
   }
 
