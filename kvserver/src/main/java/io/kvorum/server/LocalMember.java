@@ -25,6 +25,7 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.raft.peer.StartupPeerServer;
 import io.kvorum.replica.auth.AuthState;
+import io.kvorum.replica.data.BootstrapInfo;
 import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.DiskSpaceMonitor;
@@ -43,6 +44,7 @@ import io.kvorum.replica.maintenance.CompactionPolicy;
 import io.kvorum.replica.maintenance.StorageQuota;
 import io.kvorum.replica.membership.ClusterVersionMonitor;
 import io.kvorum.replica.membership.LearnerPromoter;
+import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.membership.ReconfigurationChecks;
 import io.kvorum.replica.membership.ReconfigurationValidator;
 import io.kvorum.replica.membership.VersionJson;
@@ -232,9 +234,20 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
                   config,
                   options,
                   server.lifecycle,
-                  () -> Bootstrapper.bootstrap(config, server.bootstrapGuard));
+                  () ->
+                      Bootstrapper.bootstrap(
+                          config, server.bootstrapGuard, server.peers, server.lifecycle));
       reportLoading("opening its store, and reading its log");
-      server.peers.tryServeStatus().ifPresent(statusServer::set);
+      // The other initial members go on without waiting for this one to create its store.
+      boolean isEmpty =
+          directory
+              .bootstrap()
+              .filter(it -> it.kind() == BootstrapInfo.Kind.NEW_CLUSTER)
+              .isPresent();
+      server
+          .peers
+          .tryServeStatus(path -> isEmpty ? PeerReports.respondAsEmpty(path) : Optional.empty())
+          .ifPresent(statusServer::set);
       return Bootstrapper.openStorage(config, directory, storeOptions, options);
     } catch (DataDirectoryException e) {
       throw new StartupException(e);

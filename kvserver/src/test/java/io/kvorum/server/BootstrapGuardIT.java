@@ -15,6 +15,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class BootstrapGuardIT {
+  private static final String PARTIAL = "bootstrap-with-quorum";
+
   @TempDir private Path directory;
 
   private KvorumServer.Builder withMarker(KvorumServer.Builder builder) {
@@ -44,10 +46,10 @@ class BootstrapGuardIT {
             EmbeddedMember.in(directory, "a"),
             EmbeddedMember.in(directory, "b"),
             EmbeddedMember.in(directory, "c"));
-    var first = new FutureTask<>(withMarker(all.get(0).builder(all))::start);
+    var first = new FutureTask<>(withMarker(all.get(0).builder(all)).set(PARTIAL, "true")::start);
     Thread.ofPlatform().start(first);
 
-    try (var _ = withMarker(all.get(1).builder(all)).start();
+    try (var _ = withMarker(all.get(1).builder(all)).set(PARTIAL, "true").start();
         var _ = first.get();
         KvorumServer late =
             withMarker(all.get(2).builder(all)).set("auto-replace", autoReplace).start();

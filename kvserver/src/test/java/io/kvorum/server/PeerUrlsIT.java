@@ -105,9 +105,13 @@ class PeerUrlsIT {
     startTogether(
         Map.of(
             first,
-            builder(first).set("initial-cluster", EmbeddedMember.initialCluster(initial)),
+            builder(first)
+                .set("initial-cluster", EmbeddedMember.initialCluster(initial))
+                .set("bootstrap-with-quorum", "true"),
             second,
-            builder(second).set("initial-cluster", EmbeddedMember.initialCluster(initial)),
+            builder(second)
+                .set("initial-cluster", EmbeddedMember.initialCluster(initial))
+                .set("bootstrap-with-quorum", "true"),
             hidden,
             builder(hidden)
                 .set("initial-cluster", EmbeddedMember.initialCluster(initial))

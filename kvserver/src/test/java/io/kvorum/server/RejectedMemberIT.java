@@ -53,6 +53,7 @@ class RejectedMemberIT {
   private final List<StartupException> failures = new CopyOnWriteArrayList<>();
   private HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
   private String scheme = "http";
+  private boolean bootstrapsWithQuorum;
   private EmbeddedMember a;
   private EmbeddedMember b;
   private List<EmbeddedMember> cluster;
@@ -81,8 +82,14 @@ class RejectedMemberIT {
   /// Runs members until [#stopAll], whether or not they join.
   private void start(EmbeddedMember... members) {
     for (EmbeddedMember member : members) {
-      running.add(Thread.ofPlatform().start(() -> run(member.builder(cluster))));
+      running.add(Thread.ofPlatform().start(() -> run(builder(member))));
     }
+  }
+
+  private KvorumServer.Builder builder(EmbeddedMember member) {
+    return member
+        .builder(cluster)
+        .set("bootstrap-with-quorum", String.valueOf(bootstrapsWithQuorum));
   }
 
   private void run(KvorumServer.Builder member) {
@@ -207,6 +214,7 @@ class RejectedMemberIT {
       throws Exception {
     EmbeddedMember c = EmbeddedMember.in(directory, "c");
     cluster = List.of(a, b, c);
+    bootstrapsWithQuorum = true;
     runAndStop(b, c);
     Path old = copyOf(b.data());
     runAndStop(b, c);
@@ -234,10 +242,10 @@ class RejectedMemberIT {
   void rollbackThatOnlyTheLeaderNotices_leaderIsGone_memberStartsOnlyIfForced() throws Exception {
     EmbeddedMember c = EmbeddedMember.in(directory, "c");
     cluster = List.of(a, b, c);
+    bootstrapsWithQuorum = true;
     for (EmbeddedMember member : List.of(a, c)) {
       running.add(
-          Thread.ofPlatform()
-              .start(() -> run(member.builder(cluster).set("election-timeout", "5000"))));
+          Thread.ofPlatform().start(() -> run(builder(member).set("election-timeout", "5000"))));
     }
     var _ = awaitReadyz(a, 200, "ok");
     b.builder(cluster).start().close();

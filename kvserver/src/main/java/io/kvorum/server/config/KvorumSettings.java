@@ -77,6 +77,15 @@ public final class KvorumSettings {
           NOT_COMPARED,
           "File outside the data volume that records that the cluster has been formed. While it"
               + " exists, an empty data directory never forms a cluster.");
+  public static final Setting<Boolean> BOOTSTRAP_WITH_QUORUM =
+      ROWS.add(
+          "bootstrap-with-quorum",
+          BOOL,
+          "false",
+          NOT_COMPARED,
+          "Form a new cluster with a quorum of its initial members, as etcd does, instead of waiting"
+              + " for all. Members that have lost their data can then form an empty cluster."
+              + " Ignored with `--auto-replace`.");
   public static final Setting<Boolean> AUTO_DISARM_NOSPACE =
       ROWS.add(
           "auto-disarm-nospace",

@@ -56,6 +56,13 @@ public final class PeerReports {
     return '"' + Base64.getEncoder().encodeToString(report.toByteArray()) + '"';
   }
 
+  /// Serves the endpoint at `path` for a member that has no data.
+  public static Optional<String> respondAsEmpty(String path) {
+    return path.equals(PATH) || path.equals(MEMBER_PATH)
+        ? Optional.of(encode(PeerReport.newBuilder().setState(PeerReport.State.EMPTY).build()))
+        : Optional.empty();
+  }
+
   /// Returns empty if the body is malformed.
   public static Optional<PeerReport> decode(String body) {
     if (body.length() < 2 || !body.startsWith("\"") || !body.endsWith("\"")) {

@@ -1,5 +1,6 @@
 package io.kvorum.server.member.bootstrap;
 
+import static io.kvorum.server.config.KvorumSettings.BOOTSTRAP_WITH_QUORUM;
 import static io.kvorum.server.config.KvorumSettings.ETCD_VERSION;
 import static io.kvorum.server.config.KvorumSettings.FORCE_NEW_CLUSTER_BUMP;
 import static io.kvorum.server.config.MaintenanceSettings.FORCE_NEW_CLUSTER;
@@ -15,6 +16,7 @@ import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.data.MemberStorage;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.replica.membership.MemberIds;
+import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.replica.proto.storage.Member;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.MemberConfig.Discovery;
@@ -22,6 +24,7 @@ import io.kvorum.server.config.MemberConfig.TlsConfig;
 import io.kvorum.server.lifecycle.Lifecycle;
 import io.kvorum.server.lifecycle.LifecycleEvent;
 import io.kvorum.server.lifecycle.Remedies;
+import io.kvorum.server.transport.peer.PeerEndpoint;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -133,18 +136,19 @@ public final class Bootstrapper {
   }
 
   /// Resolves the bootstrap state for a new data directory from the configuration and by querying
-  /// peers.
+  /// peers. For a new cluster, that can wait indefinitely, until the thread is interrupted.
   ///
   /// @throws DataDirectoryException with etcd's message, if the configuration or the peers do not
   ///   allow bootstrapping
-  public static BootstrapInfo bootstrap(MemberConfig config, BootstrapGuard guard)
+  public static BootstrapInfo bootstrap(
+      MemberConfig config, BootstrapGuard guard, PeerEndpoint peers, Lifecycle lifecycle)
       throws DataDirectoryException {
     if (config.identity().discovery() instanceof Discovery.Join join) {
       return joinCluster(config, join);
     }
     MemberConfig.Identity resolved = discover(config.identity());
     return switch (resolved.cluster().state()) {
-      case NEW -> forNewCluster(config, guard, resolved);
+      case NEW -> forNewCluster(config, guard, resolved, peers, lifecycle);
       case EXISTING -> forExistingCluster(resolved, version(config), config.tls().peers());
     };
   }
@@ -211,7 +215,11 @@ public final class Bootstrapper {
   }
 
   private static BootstrapInfo forNewCluster(
-      MemberConfig config, BootstrapGuard guard, MemberConfig.Identity identity)
+      MemberConfig config,
+      BootstrapGuard guard,
+      MemberConfig.Identity identity,
+      PeerEndpoint peers,
+      Lifecycle lifecycle)
       throws DataDirectoryException {
     BootstrapInfo bootstrap =
         BootstrapInfo.forNewCluster(
@@ -230,15 +238,32 @@ public final class Bootstrapper {
               + " member's volume is mounted");
     }
     Optional<String> conflict = guard.findExistingCluster();
-    if (conflict.isEmpty()) {
+    if (conflict.isPresent()) {
+      return forLateMember(
+          self,
+          remote
+              .fetchFormedCluster(bootstrap.clusterId())
+              .orElseThrow(() -> new DataDirectoryException(conflict.get())));
+    }
+    if (config.get(BOOTSTRAP_WITH_QUORUM)) {
       return bootstrap;
     }
-    // A late initial member starts like one that was added, so that it cannot be elected empty.
-    RemoteClusterClient.ClusterInfo cluster =
-        remote
-            .fetchFormedCluster(bootstrap.clusterId())
-            .orElseThrow(() -> new DataDirectoryException(conflict.get()));
-    if (cluster.hasStarted(self)) {
+    Optional<PeerReport> withData =
+        new InitialMembers(bootstrap, config.tls().peers()).await(peers, lifecycle);
+    return withData.isEmpty()
+        ? bootstrap
+        : forLateMember(
+            self,
+            new RemoteClusterClient.ClusterInfo(
+                bootstrap.clusterId(), withData.get().getMembership().getMembersList()));
+  }
+
+  /// An initial member whose cluster has data starts like one that was added, so that it cannot be
+  /// elected empty.
+  private static BootstrapInfo forLateMember(MemberId self, RemoteClusterClient.ClusterInfo cluster)
+      throws DataDirectoryException {
+    boolean isRemoved = cluster.members().stream().noneMatch(it -> it.getId() == self.value());
+    if (isRemoved || cluster.hasStarted(self)) {
       throw alreadyBootstrappedError(self);
     }
     return new BootstrapInfo(

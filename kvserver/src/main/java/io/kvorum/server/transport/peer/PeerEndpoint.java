@@ -85,7 +85,10 @@ public final class PeerEndpoint implements AutoCloseable {
   ///
   /// Returns empty unless the port is certain to be free: the server has yet to check whether its
   /// data directory is a copy of a running member's.
-  public Optional<StartupPeerServer> tryServeStatus() {
+  ///
+  /// @param httpEndpoints further endpoints to serve
+  public Optional<StartupPeerServer> tryServeStatus(
+      Function<String, Optional<String>> httpEndpoints) {
     boolean couldTakeOver =
         config.get(GeneralSettings.SOCKET_REUSE_PORT)
             || config.listeners().peerUrls().stream().anyMatch(url -> url.scheme().isUnixSocket());
@@ -95,7 +98,8 @@ public final class PeerEndpoint implements AutoCloseable {
     try {
       Optional<String> adoption = AdoptionRecord.stored(config.identity().dataDirectory());
       return Optional.of(
-          serveOnly(path -> path.equals(AdoptionRecord.PATH) ? adoption : Optional.empty()));
+          serveOnly(
+              path -> path.equals(AdoptionRecord.PATH) ? adoption : httpEndpoints.apply(path)));
     } catch (IOException e) {
       return Optional.empty(); // it recurs, and is reported, when the member connects to its peers
     }
