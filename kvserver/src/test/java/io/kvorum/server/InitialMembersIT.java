@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.common.FileOperations;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -19,7 +20,7 @@ class InitialMembersIT {
   private List<RunningMember> wiped = List.of();
   private RunningMember third;
 
-  /// Stops three members that have a key, and deletes the data of two.
+  /// Stops three members that have a key, and takes away the data of two.
   @BeforeEach
   void loseTwoVolumes() throws Exception {
     members =
@@ -29,7 +30,7 @@ class InitialMembersIT {
     third.put("key", "value");
     members.forEach(RunningMember::stop);
     for (RunningMember member : wiped) {
-      FileOperations.deleteTree(member.embedded().data());
+      Files.move(member.embedded().data(), directory.resolve("lost-" + member.embedded().name()));
     }
   }
 
@@ -54,6 +55,21 @@ class InitialMembersIT {
       assertThatThrownBy(member::server).hasMessageContaining("has already been bootstrapped");
       assertThat(member.file("identity")).doesNotExist();
     }
+  }
+
+  @Test
+  void waitingMember_itsVolumeArrives_startsOnIt() throws Exception {
+    RunningMember member = wiped.getFirst();
+    member.launch();
+    eventually(() -> assertThat(member.get("/readyz")).contains("to confirm"));
+
+    Files.move(member.embedded().data(), directory.resolve("empty"));
+    Files.move(directory.resolve("lost-" + member.embedded().name()), member.embedded().data());
+    eventually(() -> assertThat(member.get("/readyz")).contains("quorum:"));
+    third.launch();
+    member.server();
+
+    assertThat(member.readAll(0)).hasSize(1);
   }
 
   @Test

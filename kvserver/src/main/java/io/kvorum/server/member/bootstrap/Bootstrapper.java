@@ -248,8 +248,7 @@ public final class Bootstrapper {
     if (config.get(BOOTSTRAP_WITH_QUORUM)) {
       return bootstrap;
     }
-    Optional<PeerReport> withData =
-        new InitialMembers(bootstrap, config.tls().peers()).await(peers, lifecycle);
+    Optional<PeerReport> withData = new InitialMembers(bootstrap, config).await(peers, lifecycle);
     return withData.isEmpty()
         ? bootstrap
         : forLateMember(

@@ -1,12 +1,14 @@
 package io.kvorum.server.member.bootstrap;
 
+import io.kvorum.common.DirectoryPin;
 import io.kvorum.raft.peer.StartupPeerServer;
 import io.kvorum.replica.data.BootstrapInfo;
+import io.kvorum.replica.data.DataDirectory;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.replica.membership.PeerReports;
 import io.kvorum.replica.proto.peer.PeerReport;
 import io.kvorum.replica.proto.peer.PeerReport.State;
-import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.lifecycle.Lifecycle;
 import io.kvorum.server.lifecycle.LifecycleEvent;
 import io.kvorum.server.transport.peer.PeerEndpoint;
@@ -29,18 +31,22 @@ final class InitialMembers {
   /// The index of the entry that all initial members start with (raft-M14).
   private static final long BOOTSTRAP_INDEX = 1;
 
+  private final DirectoryPin pin;
   private final BootstrapInfo cluster;
   private final List<List<String>> otherUrls;
   private final ReportCollector collector;
 
-  InitialMembers(BootstrapInfo cluster, TlsConfig tls) {
+  InitialMembers(BootstrapInfo cluster, MemberConfig config) {
+    this.pin =
+        DataDirectory.pin(config.identity().dataDirectory(), config.identity().logDirectory());
     this.cluster = cluster;
     this.otherUrls =
         cluster.members().stream()
             .filter(member -> member.getId() != cluster.self().value())
             .map(member -> List.copyOf(member.getPeerUrlsList()))
             .toList();
-    this.collector = new ReportCollector(tls, PeerReports.PATH, ReportCollector.LONG_TIMEOUT);
+    this.collector =
+        new ReportCollector(config.tls().peers(), PeerReports.PATH, ReportCollector.LONG_TIMEOUT);
   }
 
   /// Blocks until every other initial member has reported that it has no data, or one that it has.
@@ -65,7 +71,7 @@ final class InitialMembers {
     }
   }
 
-  private Optional<PeerReport> poll(Lifecycle lifecycle) throws InterruptedException {
+  private Optional<PeerReport> poll(Lifecycle lifecycle) throws IOException, InterruptedException {
     Map<String, PeerReport> reports = collector.collect(otherUrls);
     while (findData(reports).isEmpty() && !unconfirmed(reports).isEmpty()) {
       String urls = unconfirmed(reports);
@@ -78,6 +84,7 @@ final class InitialMembers {
       try (wait) {
         while (findData(reports).isEmpty() && unconfirmed(reports).equals(urls)) {
           Thread.sleep(INTERVAL);
+          pin.check(); // the member starts over if its volume has been mounted meanwhile
           reports = collector.collect(otherUrls);
         }
       }
