@@ -1,6 +1,7 @@
 package io.kvorum.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
@@ -89,6 +90,25 @@ class ReauthenticationIT {
       assertThat(resumed.next().orElseThrow().getEvents(0).getKv().getModRevision())
           .isEqualTo(missed);
     }
+  }
+
+  /// A script with `curl`, for example, authenticates only once.
+  @Test
+  void rootsToken_usersAndRolesChange_administersUntilItsOwnPasswordChanges() {
+    enableAuth();
+    AuthBlockingStub script = with(authenticate(), auth);
+    var _ = script.roleAdd(AuthRoleAddRequest.newBuilder().setName("r").build());
+    var _ = script.userAdd(AuthUserAddRequest.newBuilder().setName("u").setPassword("a").build());
+    var _ =
+        script.userGrantRole(
+            AuthUserGrantRoleRequest.newBuilder().setUser("u").setRole("r").build());
+    var change = AuthUserChangePasswordRequest.newBuilder().setPassword("b");
+    var _ = script.userChangePassword(change.setName("u").build());
+
+    var _ = script.userChangePassword(change.setName("root").build());
+
+    assertThatThrownBy(() -> script.userChangePassword(change.setPassword("c").build()))
+        .hasMessageEndingWith(OLD_AUTH_REVISION);
   }
 
   @Test

@@ -36,6 +36,7 @@ import io.kvorum.proto.etcd.AuthRoleAddRequest;
 import io.kvorum.proto.etcd.AuthRoleGrantPermissionRequest;
 import io.kvorum.proto.etcd.AuthUserAddRequest;
 import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
+import io.kvorum.proto.etcd.AuthenticateRequest;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.LeaseGrpc;
@@ -135,7 +136,10 @@ class AuthorizationMatrixIT {
     NO_CREDENTIALS,
     WRONG_TOKEN,
     EXPIRED_TOKEN,
+    /// Another issuer's token, from before a change to users or roles.
     OUTDATED_TOKEN,
+    /// The member's own token for a user with the root role, whose password has changed since.
+    TOKEN_FOR_AN_OLD_PASSWORD,
     USER_WITHOUT_THE_RIGHT,
     USER_WITH_EXACTLY_THE_RIGHT,
     ROOT,
@@ -215,23 +219,11 @@ class AuthorizationMatrixIT {
         case NO_CREDENTIALS -> isPublic ? response : USER_EMPTY;
         case WRONG_TOKEN, EXPIRED_TOKEN ->
             requirement == Requirement.NOTHING ? response : BAD_TOKEN;
-        case OUTDATED_TOKEN -> checksAuthRevision() ? OLD_AUTH_REVISION : response;
+        case OUTDATED_TOKEN, TOKEN_FOR_AN_OLD_PASSWORD ->
+            requirement == Requirement.NOTHING ? response : OLD_AUTH_REVISION;
         case USER_WITHOUT_THE_RIGHT ->
             requirement.deniedUser.equals(requirement.permittedUser) ? response : DENIED;
         case USER_WITH_EXACTLY_THE_RIGHT, ROOT, CERTIFICATE_OF_THE_SAME_USER -> response;
-      };
-    }
-
-    /// Of etcd's methods, only those that access keys check the token's auth revision.
-    private boolean checksAuthRevision() {
-      if (AdminGrpc.SERVICE_NAME.equals(method.getServiceName())
-          || method.equals(StandbyGrpc.getPromoteMethod())) {
-        return true;
-      }
-      return switch (requirement) {
-        case READ, READ_SOME, WRITE, READ_AND_WRITE, READ_AS_ROOT -> true;
-        case NO_FALSE_TOKEN -> KVGrpc.SERVICE_NAME.equals(method.getServiceName());
-        case NOTHING, USER, TO_BE_SHOWN, ROOT -> false;
       };
     }
 
@@ -257,6 +249,7 @@ class AuthorizationMatrixIT {
   private ManagedChannel plaintextChannel;
   private JsonChannel json;
   private JsonChannel jsonWithCertificate;
+  private String tokenForAnOldPassword;
 
   /// Starts a member with a second port that does not require a client certificate.
   @BeforeEach
@@ -305,7 +298,17 @@ class AuthorizationMatrixIT {
       addUser(auth, name);
       grant(auth, name, "root");
     }
+    var _ =
+        auth.userAdd(AuthUserAddRequest.newBuilder().setName("former").setPassword("old").build());
+    grant(auth, "former", "root");
     var _ = auth.authEnable(AuthEnableRequest.getDefaultInstance());
+    tokenForAnOldPassword =
+        auth.authenticate(
+                AuthenticateRequest.newBuilder().setName("former").setPassword("old").build())
+            .getToken();
+    Row change =
+        Row.of("ROOT | etcdserverpb.Auth/UserChangePassword | name: 'former' password: 'new' | OK");
+    assertThat(outcome(ApiProtocol.GRPC, change, PrincipalKind.ROOT)).isEqualTo(OK);
   }
 
   @AfterEach
@@ -401,6 +404,7 @@ class AuthorizationMatrixIT {
       case EXPIRED_TOKEN -> headers.put(TOKEN, token("root", SECRET, EXPIRED));
       case OUTDATED_TOKEN ->
           headers.put(TOKEN, token(row.requirement.permittedUser, SECRET, NEVER_EXPIRES, 1));
+      case TOKEN_FOR_AN_OLD_PASSWORD -> headers.put(TOKEN, tokenForAnOldPassword);
       case USER_WITHOUT_THE_RIGHT ->
           headers.put(TOKEN, token(row.requirement.deniedUser, SECRET, NEVER_EXPIRES));
       case USER_WITH_EXACTLY_THE_RIGHT ->

@@ -13,6 +13,8 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.differential.AuthScript.Step;
+import io.kvorum.proto.etcd.AuthUserChangePasswordRequest;
+import io.kvorum.proto.etcd.AuthUserDeleteRequest;
 import io.kvorum.proto.etcd.AuthenticateResponse;
 import io.kvorum.proto.etcd.HashKVResponse;
 import io.kvorum.proto.etcd.HashResponse;
@@ -152,7 +154,26 @@ class AuthDifferentialIT {
       if (rpcResult instanceof RpcResult.Failed(_, var text) && STALE_TOKEN_ERRORS.contains(text)) {
         tokens.remove(step.principal());
       }
+      if (rpcResult instanceof RpcResult.Success) {
+        discardRevokedJwt(step.request());
+      }
       return normalize(rpcResult);
+    }
+
+    /// Kvorum refuses a JWT once its user has been deleted or has a new password. etcd does so only
+    /// for keys, so the results would differ. `AuthorizationMatrixIT` covers those tokens.
+    private void discardRevokedJwt(Message request) {
+      String user =
+          switch (request) {
+            case AuthUserChangePasswordRequest change -> change.getName();
+            case AuthUserDeleteRequest delete -> delete.getName();
+            default -> "";
+          };
+      tokens.computeIfPresent(user, (_, token) -> isJwt(token) ? null : token);
+    }
+
+    private static boolean isJwt(String token) {
+      return token.indexOf('.') != token.lastIndexOf('.');
     }
 
     private Channel withToken(String token) {

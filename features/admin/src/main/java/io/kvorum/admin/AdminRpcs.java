@@ -10,7 +10,6 @@ import static io.kvorum.server.rpc.MethodAuthPolicy.ON_READ;
 import static io.kvorum.server.rpc.MethodAuthPolicy.ROOT;
 import static io.kvorum.server.rpc.MethodAuthPolicy.ROOT_MUTATION;
 import static io.kvorum.server.rpc.RpcTable.Trait.CRITICAL;
-import static io.kvorum.server.rpc.RpcTable.Trait.CURRENT_TOKEN;
 import static io.kvorum.server.rpc.RpcTable.Trait.IN_ANY_STATE;
 import static io.kvorum.server.rpc.RpcTable.Trait.NO_QUORUM;
 import static io.kvorum.server.rpc.RpcTable.Trait.ON_LEARNER;
@@ -42,30 +41,22 @@ final class AdminRpcs {
 
   static RpcTable.Service rows() {
     var admin = new RpcTable.Service("kvorum.v1.Admin", "/kvorum/v1/", AdminRpcs::audit);
-    admin.add("Revisions", "revisions", ANY_USER, IF_DENIED, CURRENT_TOKEN);
-    admin.add("Show", "show", ON_READ, ALWAYS, CURRENT_TOKEN);
-    admin.add("List", "list", ON_READ, IF_DENIED, CURRENT_TOKEN);
-    admin.add("Search", "search", ON_READ, ALWAYS, CURRENT_TOKEN);
-    admin.add("Leases", "leases", ON_READ, IF_DENIED, CURRENT_TOKEN);
-    admin.add("Locks", "locks", ON_READ, IF_DENIED, CURRENT_TOKEN);
-    admin.add("History", "history", ON_READ, ALWAYS, CURRENT_TOKEN);
-    admin.add("Diff", "diff", ON_READ, ALWAYS, CURRENT_TOKEN);
-    admin.add("Rollback", "rollback", ON_READ, WITH_WRITES, CURRENT_TOKEN);
-    admin.add("HistoryUsage", "historyusage", ROOT, IF_DENIED, CURRENT_TOKEN);
-    admin.add("Purge", "purge", ROOT_MUTATION, ALWAYS, CURRENT_TOKEN);
-    admin.add("Top", "top", ROOT, IF_DENIED, NO_QUORUM, CURRENT_TOKEN);
-    admin.add("Clients", "clients", ROOT, ALWAYS, NO_QUORUM, CURRENT_TOKEN);
-    admin.add("Disconnect", "disconnect", ROOT_MUTATION, ALWAYS, CURRENT_TOKEN);
+    admin.add("Revisions", "revisions", ANY_USER, IF_DENIED);
+    admin.add("Show", "show", ON_READ, ALWAYS);
+    admin.add("List", "list", ON_READ, IF_DENIED);
+    admin.add("Search", "search", ON_READ, ALWAYS);
+    admin.add("Leases", "leases", ON_READ, IF_DENIED);
+    admin.add("Locks", "locks", ON_READ, IF_DENIED);
+    admin.add("History", "history", ON_READ, ALWAYS);
+    admin.add("Diff", "diff", ON_READ, ALWAYS);
+    admin.add("Rollback", "rollback", ON_READ, WITH_WRITES);
+    admin.add("HistoryUsage", "historyusage", ROOT, IF_DENIED);
+    admin.add("Purge", "purge", ROOT_MUTATION, ALWAYS);
+    admin.add("Top", "top", ROOT, IF_DENIED, NO_QUORUM);
+    admin.add("Clients", "clients", ROOT, ALWAYS, NO_QUORUM);
+    admin.add("Disconnect", "disconnect", ROOT_MUTATION, ALWAYS);
     admin.add(
-        "Doctor",
-        "doctor",
-        ON_READ,
-        IF_DENIED,
-        ON_LEARNER,
-        CRITICAL,
-        IN_ANY_STATE,
-        WITHOUT_USERS,
-        CURRENT_TOKEN);
+        "Doctor", "doctor", ON_READ, IF_DENIED, ON_LEARNER, CRITICAL, IN_ANY_STATE, WITHOUT_USERS);
     return admin;
   }
 

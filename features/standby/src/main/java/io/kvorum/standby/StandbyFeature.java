@@ -11,7 +11,6 @@ import static io.kvorum.server.rpc.AuditPolicy.IF_DENIED;
 import static io.kvorum.server.rpc.MethodAuthPolicy.ANY_USER;
 import static io.kvorum.server.rpc.MethodAuthPolicy.ROOT_MUTATION;
 import static io.kvorum.server.rpc.RpcTable.Trait.CRITICAL;
-import static io.kvorum.server.rpc.RpcTable.Trait.CURRENT_TOKEN;
 import static io.kvorum.server.rpc.RpcTable.Trait.WITHOUT_USERS;
 
 import com.google.protobuf.MessageLite;
@@ -99,7 +98,7 @@ public record StandbyFeature(Supplier<StandbyLimits> limits) implements Feature 
   public List<RpcTable.Service> rpcs() {
     var standby = new RpcTable.Service("kvorum.v1.Standby", "/kvorum/v1/", StandbyFeature::audit);
     standby.add("Status", "standby", ANY_USER, IF_DENIED, WITHOUT_USERS);
-    standby.add("Promote", "promote", ROOT_MUTATION, ALWAYS, CRITICAL, CURRENT_TOKEN);
+    standby.add("Promote", "promote", ROOT_MUTATION, ALWAYS, CRITICAL);
     return List.of(standby);
   }
 

@@ -67,17 +67,40 @@ public final class AccessControl {
     return store.currentRevision();
   }
 
-  /// Returns the principal of the current call, or empty if its token is invalid.
+  /// Returns the principal of the current call, or empty if its token is refused.
   Optional<Principal> principal() {
     AuthState state = state();
     return state.isEnabled() ? principal(ClientCredentials.current(), state) : ANONYMOUS;
   }
 
-  /// Returns whether the current call's token predates a change to users or roles.
-  boolean hasStaleToken() {
-    long revision = state().revision();
-    return principal().orElse(Principal.ANONYMOUS) instanceof Principal.User user
-        && user.authRevision() < revision;
+  /// Returns the user that a token stands for in `state`. Every token of every call is resolved
+  /// here, so no method can accept one that another refuses.
+  ///
+  /// A token must not outlive the password that it was issued for. The log ends a simple token when
+  /// that changes. A JWT is stored nowhere, so it has to show for itself that it is still good:
+  /// either no user or role has changed since it was issued, or it names the user's current
+  /// password. Requiring the first alone would fail every script that authenticates once and then
+  /// makes two changes, because each of them raises the auth revision.
+  private Optional<Principal.User> resolve(String token, AuthState state) {
+    return tokenProvider
+        .resolve(token, state.revision())
+        .filter(user ->
+            user.authRevision() >= state.revision()
+                || state
+                    .user(user.name())
+                    .filter(stored -> tokenProvider.isIssuedFor(token, stored.getPassword()))
+                    .isPresent());
+  }
+
+  /// Returns the error for a caller that has no
+  /// [principal][#principal(ClientCredentials,AuthState)].
+  AuthError tokenError(ClientCredentials clientCredentials) {
+    boolean isGenuine =
+        clientCredentials
+            .token()
+            .flatMap(token -> tokenProvider.resolve(token, state().revision()))
+            .isPresent();
+    return isGenuine ? AuthError.OLD_REVISION : AuthError.INVALID_TOKEN;
   }
 
   /// Attributes the current call to the owner of its token, if the token is valid.
@@ -85,12 +108,11 @@ public final class AccessControl {
     Optional<String> token = ClientCredentials.current().token();
     if (token.isPresent()) {
       account.authenticate(
-          token.get(),
-          () -> tokenProvider.resolve(token.get(), state().revision()).map(Principal.User::name));
+          token.get(), () -> resolve(token.get(), state()).map(Principal.User::name));
     }
   }
 
-  /// Resolves a caller's principal against `state`. Returns empty if the token is invalid.
+  /// Resolves a caller's principal against `state`. Returns empty if the token is refused.
   Optional<Principal> principal(ClientCredentials clientCredentials, AuthState state) {
     if (!state.isEnabled()) {
       return ANONYMOUS;
@@ -101,9 +123,7 @@ public final class AccessControl {
       return cachedPrincipal;
     }
     if (clientCredentials.token().isPresent()) {
-      return tokenProvider
-          .resolve(clientCredentials.token().get(), state.revision())
-          .map(Principal.class::cast);
+      return resolve(clientCredentials.token().get(), state).map(Principal.class::cast);
     }
     return clientCredentials
         .commonName()
@@ -181,7 +201,7 @@ public final class AccessControl {
       LeasedKeys leasedKeys) {
     return principal(clientCredentials, state)
         .map(principal -> state.authorize(principal, access, leasedKeys))
-        .orElse(Optional.of(AuthError.INVALID_TOKEN));
+        .orElseGet(() -> Optional.of(tokenError(clientCredentials)));
   }
 
   /// Runs `action` once this member has applied everything committed before this call, including

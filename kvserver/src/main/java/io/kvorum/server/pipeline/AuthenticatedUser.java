@@ -11,8 +11,7 @@ import java.util.Optional;
 ///
 /// @param passwordHash the user's password hash at that time, or empty if there was none
 /// @param isCurrent whether the credentials had the current auth revision at that time. If not,
-///   they are a JWT that may predate a password change, so `passwordHash` proves nothing about
-///   them, and they keep resolving to an outdated revision
+///   they keep resolving to an outdated revision, so that they give no access to keys, as in etcd
 record AuthenticatedUser(String user, Optional<ByteString> passwordHash, boolean isCurrent) {
   /// Older than every auth revision.
   private static final long STALE_REVISION = 0;

@@ -6,7 +6,6 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.kvorum.replica.auth.RequiredAccess;
-import io.kvorum.replica.command.AuthError;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.pipeline.RequestMarshaller.Decoded;
 import io.kvorum.server.rpc.RpcTable;
@@ -41,15 +40,12 @@ record CallAdmission<ReqT, RespT>(
         new AbortableCall<>(call, method, authorizationCheck(row.auth().responseAccess()));
     AdmittedCallListener<ReqT, RespT> listener =
         new AdmittedCallListener<>(
-            abortable, handler.startCall(abortable, headers), requestCheck(), account);
+            abortable,
+            handler.startCall(abortable, headers),
+            authorizationCheck(row.auth().requestAccess()),
+            account);
     listener.enforceLimits(row.is(RpcTable.Trait.LONG_LIVED));
     return listener;
-  }
-
-  private Supplier<Optional<Status>> requestCheck() {
-    return row.is(RpcTable.Trait.CURRENT_TOKEN) && access.hasStaleToken()
-        ? () -> Optional.of(GrpcErrors.toStatus(AuthError.OLD_REVISION))
-        : authorizationCheck(row.auth().requestAccess());
   }
 
   /// Returns a reusable authorization check for the current call. The client's token is allowed to

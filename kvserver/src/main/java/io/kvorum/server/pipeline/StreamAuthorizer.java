@@ -34,7 +34,7 @@ public final class StreamAuthorizer {
     AuthState state = access.state();
     Optional<Principal> principal = access.principal(clientCredentials, state);
     if (principal.isEmpty()) {
-      return audit(range, Optional.of(AuthError.INVALID_TOKEN));
+      return audit(range, Optional.of(access.tokenError(clientCredentials)));
     }
     Optional<AuthError> rejection = checkPermission(state, principal.get(), range);
     if (rejection.isEmpty() && principal.get() instanceof Principal.User user) {

@@ -5,7 +5,6 @@ import io.grpc.Context;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.command.ApplyResult;
-import io.kvorum.replica.command.AuthError;
 import io.kvorum.replica.command.Principal;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.maintenance.StorageQuota;
@@ -38,9 +37,6 @@ public final class WriteExecutor {
         Executor loop,
         ProposalTracker.Callback callback);
   }
-
-  private static final Outcome INVALID_TOKEN =
-      new Outcome.Completed(new ApplyResult.Rejected(new Rejection.Auth(AuthError.INVALID_TOKEN)));
 
   private final Submitter submitter;
   private final ResponseHeaders headers;
@@ -131,7 +127,11 @@ public final class WriteExecutor {
       }
       submit(principal.get(), command, onOutcome);
     } else {
-      loops.current().execute(() -> onOutcome.accept(INVALID_TOKEN));
+      var rejection = new Rejection.Auth(access.tokenError(ClientCredentials.current()));
+      loops
+          .current()
+          .execute(
+              () -> onOutcome.accept(new Outcome.Completed(new ApplyResult.Rejected(rejection))));
     }
   }
 

@@ -64,9 +64,6 @@ public final class RpcTable {
     /// It reads no data and changes nothing, so a standby serves it even before it has copied the
     /// users and roles of its source.
     WITHOUT_USERS,
-    /// It refuses a JWT that is older than the last change to users or roles, which may have been
-    /// its user's password. etcd's methods check that only where they access keys.
-    CURRENT_TOKEN,
     /// It depends on the deadlines of leases. A standby does not track those, and rejects it.
     NEEDS_DEADLINES
   }

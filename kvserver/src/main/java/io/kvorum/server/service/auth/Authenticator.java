@@ -97,7 +97,7 @@ final class Authenticator {
           request.getName(),
           request.getPassword(),
           reply,
-          () -> issueToken(request, state.revision(), reply));
+          () -> issueToken(request, state, reply));
     } else {
       reply.fail(GrpcErrors.toStatus(AuthError.NOT_ENABLED));
     }
@@ -127,7 +127,8 @@ final class Authenticator {
   /// Issues a token. If the auth revision has changed since the password was verified, verifies it
   /// again.
   private void issueToken(
-      AuthenticateRequest request, long authRevision, Reply<AuthenticateResponse> reply) {
+      AuthenticateRequest request, AuthState verified, Reply<AuthenticateResponse> reply) {
+    long authRevision = verified.revision();
     if (jwtProvider.isEmpty()) {
       issueSimpleToken(request, authRevision, reply);
     } else if (access.state().revision() != authRevision) {
@@ -135,7 +136,9 @@ final class Authenticator {
     } else {
       jwtProvider
           .get()
-          .issue(new Principal.User(request.getName(), authRevision))
+          .issue(
+              new Principal.User(request.getName(), authRevision),
+              verified.user(request.getName()).orElseThrow().getPassword())
           .ifPresentOrElse(
               token -> reply.send(buildResponse(token, access.currentRevision())),
               () -> reply.fail(CANNOT_SIGN));

@@ -1,5 +1,6 @@
 package io.kvorum.server.service.auth;
 
+import com.google.protobuf.ByteString;
 import io.jsonwebtoken.Claims;
 import io.jsonwebtoken.JwtException;
 import io.jsonwebtoken.JwtParser;
@@ -8,6 +9,7 @@ import io.jsonwebtoken.security.Jwks;
 import io.jsonwebtoken.security.SecureDigestAlgorithm;
 import io.jsonwebtoken.security.SignatureException;
 import io.kvorum.client.core.tls.Pem;
+import io.kvorum.common.Digests;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.replica.auth.TokenProvider;
 import io.kvorum.replica.command.Principal;
@@ -35,8 +37,10 @@ import javax.crypto.spec.SecretKeySpec;
 /// Issues and verifies JSON Web Tokens (RFC 7519), which are valid on any member that can verify
 /// their signature. As in etcd, the claims are `username`, `revision` and `exp`. Thread-safe.
 ///
-/// A token records the auth revision at which it was issued, so clients need a new one after any
-/// change to users or roles.
+/// A token records the auth revision at which it was issued, so it gives access to keys only until
+/// the next change to users or roles. One more claim, which etcd lacks, names the password that it
+/// was issued for, so that all other calls can tell whether that has changed. The claim is a digest
+/// of the bcrypt hash. It does not help to guess the password, because it hides the hash's salt.
 final class JwtTokenProvider implements TokenProvider {
   /// The maximum number of cached tokens. The cache avoids verifying a signature on every request.
   private static final int MAX_CACHE_SIZE = 10_000;
@@ -54,6 +58,7 @@ final class JwtTokenProvider implements TokenProvider {
 
   private static final String USERNAME_CLAIM = "username";
   private static final String REVISION_CLAIM = "revision";
+  private static final String PASSWORD_CLAIM = "password_id";
 
   private final TokenKind.Jwt options;
   private final SecureDigestAlgorithm<Key, ?> algorithm;
@@ -63,7 +68,7 @@ final class JwtTokenProvider implements TokenProvider {
   private final Map<String, VerifiedToken> cache = new ConcurrentHashMap<>();
 
   /// The claims of a token with a valid signature.
-  private record VerifiedToken(Principal.User user, Instant expiry) {}
+  private record VerifiedToken(Principal.User user, Optional<String> passwordId, Instant expiry) {}
 
   /// @param signing the signing key; empty if this member can only verify tokens
   private record Keys(Optional<Key> signing, Key verification) {}
@@ -137,7 +142,7 @@ final class JwtTokenProvider implements TokenProvider {
 
   /// Checks that the keys match each other and the algorithm.
   private void checkKeys() throws InvalidKeyException {
-    Optional<String> token = issue(new Principal.User(AuthState.ROOT, 0));
+    Optional<String> token = issue(new Principal.User(AuthState.ROOT, 0), ByteString.EMPTY);
     try {
       parser.parseSignedClaims(token.orElseGet(this::tokenWithInvalidSignature));
     } catch (SignatureException e) {
@@ -159,7 +164,7 @@ final class JwtTokenProvider implements TokenProvider {
   }
 
   /// Returns a new token, or empty if this member has no private key.
-  Optional<String> issue(Principal.User user) {
+  Optional<String> issue(Principal.User user, ByteString passwordHash) {
     return keys.signing()
         .map(key ->
             Jwts.builder()
@@ -168,6 +173,7 @@ final class JwtTokenProvider implements TokenProvider {
                 .and()
                 .claim(USERNAME_CLAIM, user.name())
                 .claim(REVISION_CLAIM, user.authRevision())
+                .claim(PASSWORD_CLAIM, passwordId(passwordHash))
                 .expiration(Date.from(now().plus(options.timeToLive())))
                 .signWith(key, algorithm)
                 .compact());
@@ -191,6 +197,24 @@ final class JwtTokenProvider implements TokenProvider {
     return now().isBefore(verified.expiry()) ? Optional.of(verified.user()) : Optional.empty();
   }
 
+  private static String passwordId(ByteString passwordHash) {
+    return Base64.getUrlEncoder()
+        .withoutPadding()
+        .encodeToString(Digests.sha256().digest(passwordHash.toByteArray()));
+  }
+
+  @Override
+  public boolean isIssuedFor(String token, ByteString passwordHash) {
+    return lookUp(token)
+        .flatMap(VerifiedToken::passwordId)
+        .filter(passwordId(passwordHash)::equals)
+        .isPresent();
+  }
+
+  private Optional<VerifiedToken> lookUp(String token) {
+    return Optional.ofNullable(cache.get(token)).or(() -> verify(token));
+  }
+
   @Override
   public boolean mayBecomeValid(String token, long appliedIndex) {
     return false;
@@ -200,8 +224,7 @@ final class JwtTokenProvider implements TokenProvider {
   @Override
   public boolean isRecentlyIssued(String token) {
     Instant expiry = now().plus(options.timeToLive());
-    return Optional.ofNullable(cache.get(token))
-        .or(() -> verify(token))
+    return lookUp(token)
         .filter(verified -> verified.expiry().isAfter(expiry.minus(RECENT_TOKEN_WINDOW)))
         .filter(verified -> verified.expiry().isBefore(expiry.plus(RECENT_TOKEN_WINDOW)))
         .isPresent();
@@ -219,6 +242,7 @@ final class JwtTokenProvider implements TokenProvider {
           ? Optional.of(
               new VerifiedToken(
                   new Principal.User(user, revision.longValue()),
+                  Optional.ofNullable(claims.get(PASSWORD_CLAIM)).map(Object::toString),
                   expiry == null ? Instant.MAX : expiry.toInstant()))
           : Optional.empty();
     } catch (JwtException | IllegalArgumentException e) {

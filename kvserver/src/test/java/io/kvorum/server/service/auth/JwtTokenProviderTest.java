@@ -3,6 +3,7 @@ package io.kvorum.server.service.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.replica.command.Principal;
 import io.kvorum.server.config.TokenKind;
 import java.io.IOException;
@@ -52,11 +53,11 @@ class JwtTokenProviderTest {
     JwtTokenProvider verifier =
         start(algorithm, Optional.of(write("PUBLIC KEY", keys.getPublic())), Optional.empty());
 
-    String token = issuer.issue(ALICE).orElseThrow();
+    String token = issuer.issue(ALICE, ByteString.EMPTY).orElseThrow();
 
     assertThat(issuer.resolve(token, 9)).contains(ALICE);
     assertThat(verifier.resolve(token, 9)).contains(ALICE);
-    assertThat(verifier.issue(ALICE)).as("a verify-only member").isEmpty();
+    assertThat(verifier.issue(ALICE, ByteString.EMPTY)).as("a verify-only member").isEmpty();
     assertThat(verifier.resolve(tamper(token), 9)).isEmpty();
     assertThat(
             start(algorithm, Optional.empty(), Optional.of(otherKey(algorithm))).resolve(token, 9))
@@ -66,7 +67,7 @@ class JwtTokenProviderTest {
   @Test
   void validToken_withTrailingGarbage_isRejected() throws Exception {
     JwtTokenProvider tokens = start("HS256", Optional.empty(), Optional.of(secret("one")));
-    String token = tokens.issue(ALICE).orElseThrow();
+    String token = tokens.issue(ALICE, ByteString.EMPTY).orElseThrow();
 
     assertThat(tokens.resolve(token + "!".repeat(60_000), 9)).isEmpty();
   }
@@ -82,22 +83,23 @@ class JwtTokenProviderTest {
     JwtTokenProvider one = start(algorithm, Optional.empty(), Optional.of(secret("one")));
     JwtTokenProvider two = start(algorithm, Optional.empty(), Optional.of(secret("two")));
 
-    String token = one.issue(ALICE).orElseThrow();
+    String token = one.issue(ALICE, ByteString.EMPTY).orElseThrow();
 
     assertThat(one.resolve(token, 9)).contains(ALICE);
     assertThat(two.resolve(token, 9)).isEmpty();
   }
 
   @Test
-  void token_issued_hasEtcdClaims() throws Exception {
+  void token_issued_hasEtcdsClaimsAndADigestOfThePasswordHash() throws Exception {
     JwtTokenProvider tokens = start("HS256", Optional.empty(), Optional.of(secret("one")));
 
-    String[] parts = tokens.issue(ALICE).orElseThrow().split("\\.", -1);
+    String[] parts = tokens.issue(ALICE, ByteString.EMPTY).orElseThrow().split("\\.", -1);
 
     assertThat(decoded(parts[0])).contains("\"alg\":\"HS256\"", "\"typ\":\"JWT\"");
     assertThat(decoded(parts[1]))
         .isEqualTo(
-            "{\"username\":\"alice\",\"revision\":7,\"exp\":%d}".formatted(NOW + TTL.toSeconds()));
+            "{\"username\":\"alice\",\"revision\":7,\"password_id\":\"%s\",\"exp\":%d}"
+                .formatted("47DEQpj8HBSa-_TImW-5JCeuQeRkm5NMpJWZG3hSuFU", NOW + TTL.toSeconds()));
   }
 
   /// etcd accepts short secrets and sorts the claims.
@@ -123,7 +125,7 @@ class JwtTokenProviderTest {
   @Test
   void expiredToken_isRejected() throws Exception {
     JwtTokenProvider tokens = start("HS256", Optional.empty(), Optional.of(secret("one")));
-    String token = tokens.issue(ALICE).orElseThrow();
+    String token = tokens.issue(ALICE, ByteString.EMPTY).orElseThrow();
 
     seconds += TTL.toSeconds() - 1;
     assertThat(tokens.resolve(token, 9)).isPresent();
@@ -139,8 +141,10 @@ class JwtTokenProviderTest {
     Path secret = secret("one");
     JwtTokenProvider tokens = start("HS256", Optional.empty(), Optional.of(secret));
     String longer =
-        start("HS512", Optional.empty(), Optional.of(secret)).issue(ALICE).orElseThrow();
-    String[] parts = tokens.issue(ALICE).orElseThrow().split("\\.", -1);
+        start("HS512", Optional.empty(), Optional.of(secret))
+            .issue(ALICE, ByteString.EMPTY)
+            .orElseThrow();
+    String[] parts = tokens.issue(ALICE, ByteString.EMPTY).orElseThrow().split("\\.", -1);
 
     assertThat(tokens.resolve(longer, 9)).isEmpty();
     assertThat(tokens.resolve(encoded("{\"alg\":\"none\"}") + "." + parts[1] + ".", 9)).isEmpty();
