@@ -106,7 +106,7 @@ final class FollowSession {
     this.snapshots = new SnapshotCopier(environment, source, this::confirmSource);
     this.fence =
         new SourceFence(
-            source, () -> store.auth(AuthState::of).isEnabled() && !snapshots.isAuthCurrent());
+            source, () -> store.auth(AuthState::of).isEnabled() && !snapshots.checkAuthCurrent());
     this.leases = new LeaseReconciler(store, environment.capacity(), source, this::confirmSource);
     this.everySecond = new DutyCycle(Duration.ofSeconds(1), environment.nanoClock());
   }
@@ -126,6 +126,9 @@ final class FollowSession {
       throw new StallException(
           "the source is itself a standby, which does not serve the TTLs of its leases, and whose fence would stop no writes;"
               + " create a standby of the primary instead, or promote the source first");
+    }
+    if (steps.record().hasSnapshot()) {
+      snapshots.checkAuthCurrent(); // before any more keys arrive
     }
     if (!steps.record().hasSnapshot() || !source.retains(store.currentRevision())) {
       copySnapshot();
@@ -359,7 +362,9 @@ final class FollowSession {
   /// appends an entry to its Raft log for each of these calls.
   private void pollAlarmsAndUsers() {
     findPromotionError();
-    if (environment.authDownloads().isDue()) {
+    if (snapshots.checkAuthCurrent()) {
+      OutdatedUsers.setMarked(false, store, steps);
+    } else if (environment.authDownloads().isDue()) {
       copyAuthIfChanged();
     }
   }
@@ -373,7 +378,7 @@ final class FollowSession {
   @CanIgnoreReturnValue
   private Optional<String> findPromotionError() {
     Optional<String> error = fence.reconcile();
-    if (error.isEmpty() && isPromoting() && !snapshots.isAuthCurrent()) {
+    if (error.isEmpty() && isPromoting() && !snapshots.checkAuthCurrent()) {
       error =
           Optional.of(
               "the source's users or roles have changed while it was fenced, which etcd 3.5 lets anyone do."
@@ -399,7 +404,7 @@ final class FollowSession {
   /// If they changed under the standby's fence, they stay *frozen* until an operator accepts them.
   private void copyAuthIfChanged() {
     if (!steps.record().getUsersFrozen()
-        && !snapshots.isAuthCurrent()
+        && !snapshots.checkAuthCurrent()
         && source.corruptAlarms().isEmpty()) {
       environment.authDownloads().run(snapshots::copyAuth);
       lastActiveNanos = now();
@@ -441,7 +446,7 @@ final class FollowSession {
         fence.report(StandbyStep.Fence.State.CONFIRMED);
         steps.checkCurrent();
       }
-    } else if (!snapshots.isAuthCurrent()) {
+    } else if (!snapshots.checkAuthCurrent()) {
       copyAuthIfChanged(); // this can be slow, so leave the fence to the next request
     } else if (requests.isRecent(now())) {
       fence.raise();

@@ -1,5 +1,6 @@
 package io.kvorum.standby;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.kvorum.backup.BackupContents;
 import io.kvorum.backup.BackupFile;
 import io.kvorum.backup.CorruptBackupException;
@@ -85,9 +86,16 @@ final class SnapshotCopier {
 
   /// Returns whether the source and the standby have the same auth revision, and agree on whether
   /// auth is enabled. That normally means that they have the same users and roles.
-  boolean isAuthCurrent() {
+  ///
+  /// If only the source has auth enabled, this marks the [users as outdated][OutdatedUsers],
+  /// because copying them can take minutes, or fail.
+  @CanIgnoreReturnValue
+  boolean checkAuthCurrent() {
     AuthStatusResponse actual = source.call(source.client().auth().status());
     AuthState copy = environment.store().auth(AuthState::of);
+    if (actual.getEnabled() && !copy.isEnabled()) {
+      OutdatedUsers.setMarked(true, environment.store(), steps);
+    }
     return actual.getEnabled() == copy.isEnabled()
         && Math.max(1, actual.getAuthRevision()) == copy.revision();
   }

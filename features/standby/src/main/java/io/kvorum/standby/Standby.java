@@ -1,11 +1,17 @@
 package io.kvorum.standby;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptor;
 import io.kvorum.proto.standby.StandbyGrpc;
+import io.kvorum.proto.standby.StandbyRequest;
 import io.kvorum.proto.standby.StandbyStatus;
+import io.kvorum.proto.standby.StandbyStatus.Phase;
+import io.kvorum.proto.standby.StandbyStatus.Progress;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.data.MemberStorage;
+import io.kvorum.replica.peer.PeerBroadcaster;
 import io.kvorum.replica.proposal.ProposalTracker;
 import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.StandbyStep;
@@ -35,6 +41,13 @@ final class Standby implements MemberExtension {
   /// much longer pause would delay changes to users, which also arrive in snapshots.
   private static final Duration MIN_DOWNLOAD_PAUSE = Duration.ofSeconds(5);
 
+  /// How often a follower asks whether the leader follows the source, and so about how much longer
+  /// than the leader it serves linearizable reads.
+  private static final Duration LEADER_POLL_INTERVAL = Duration.ofMillis(500);
+
+  static final String OUTDATED_USERS =
+      "the standby lacks the current users of its source; see 'kvorum ctl doctor'";
+
   private final MemberContext context;
   private final Replication replication;
   private final Optional<ClientConfig> source;
@@ -46,6 +59,12 @@ final class Standby implements MemberExtension {
   private final LagTracker lag;
   private final DutyCycle keyDownloads;
   private final DutyCycle authDownloads;
+
+  private final PeerBroadcaster.Broadcast<StandbyRequest, StandbyStatus> statuses;
+  private final DutyCycle leaderPolls;
+
+  /// The latest progress that a leader has reported to this member.
+  private volatile Progress reportedProgress = Progress.getDefaultInstance();
 
   /// The parts of a member that the standby uses to propose steps, and to read their results.
   ///
@@ -68,6 +87,14 @@ final class Standby implements MemberExtension {
     this.lag = new LagTracker(nanoClock);
     this.keyDownloads = new DutyCycle(MIN_DOWNLOAD_PAUSE, nanoClock);
     this.authDownloads = new DutyCycle(MIN_DOWNLOAD_PAUSE, nanoClock);
+    this.leaderPolls = new DutyCycle(LEADER_POLL_INTERVAL, nanoClock);
+    this.statuses =
+        log.broadcaster()
+            .register(
+                "StandbyStatus",
+                StandbyRequest.parser(),
+                StandbyStatus.parser(),
+                request -> completedFuture(status()));
   }
 
   private void startAgent(TaskScope scope) {
@@ -90,7 +117,25 @@ final class Standby implements MemberExtension {
             nanoClock);
     scope
         .executor()
-        .execute(new StandbyAgent(replication, source, environment, scope.threads("source")));
+        .execute(
+            new StandbyAgent(
+                replication,
+                source,
+                environment,
+                scope.threads("source"),
+                () -> leaderPolls.runIfDue(this::askLeader)));
+  }
+
+  private void askLeader() {
+    var unused =
+        statuses
+            .callAll(StandbyRequest.getDefaultInstance())
+            .thenAccept(members ->
+                members.stream()
+                    .flatMap(member -> member.response().stream())
+                    .filter(StandbyStatus::hasProgress)
+                    .findFirst()
+                    .ifPresent(leader -> reportedProgress = leader.getProgress()));
   }
 
   @Override
@@ -100,7 +145,7 @@ final class Standby implements MemberExtension {
 
   @Override
   public List<ServerInterceptor> interceptors() {
-    return List.of(new StandbyService(context.pipeline(), this));
+    return List.of(new StandbyGate(context.pipeline(), this));
   }
 
   @Override
@@ -110,9 +155,10 @@ final class Standby implements MemberExtension {
 
   @Override
   public Optional<String> unavailability() {
-    return lacksUsers()
-        ? Optional.of("the standby has not copied its source yet; see 'kvorum ctl doctor'")
-        : Optional.empty();
+    if (lacksUsers()) {
+      return Optional.of("the standby has not copied its source yet; see 'kvorum ctl doctor'");
+    }
+    return hasOutdatedUsers() ? Optional.of(OUTDATED_USERS) : Optional.empty();
   }
 
   @Override
@@ -166,6 +212,37 @@ final class Standby implements MemberExtension {
     return record.isPresent() ? !record.get().hasSnapshot() : isConfigured;
   }
 
+  /// Returns whether the cluster is a standby that must refuse clients because of [OutdatedUsers].
+  boolean hasOutdatedUsers() {
+    return replication.cluster().get().isStandby()
+        && OutdatedUsers.isMarked(context.storage().store());
+  }
+
+  /// Returns whether the cluster is a standby that has stopped following, for good or until it has
+  /// overcome a problem. Its keys can then be arbitrarily old. A drained standby needs nothing more
+  /// from its source, and its clients are already arriving.
+  boolean isStale() {
+    Phase phase = phase();
+    return phase == Phase.STOPPED
+        || ((phase == Phase.FOLLOWING || phase == Phase.FENCING)
+            && !leaderProgress().getProblem().isEmpty());
+  }
+
+  /// Returns whether the source is unreachable, or no longer has the standby's history.
+  boolean hasLostSource() {
+    return phase() == Phase.STOPPED || leaderProgress().getUnreachable();
+  }
+
+  private Phase phase() {
+    return replication.cluster().get().standby().map(StandbyRecord::getPhase).orElse(Phase.NONE);
+  }
+
+  private Progress leaderProgress() {
+    return replication.isLeader().getAsBoolean()
+        ? lag.progress(context.storage().store().currentRevision())
+        : reportedProgress;
+  }
+
   /// Returns the status as this member knows it. Only the leader's includes the lag, and any
   /// problem with the source.
   StandbyStatus status() {
@@ -185,14 +262,13 @@ final class Standby implements MemberExtension {
   /// status: it stands for `FOLLOWING` without a complete copy.
   static StandbyStatus.Builder toStatus(StandbyRecord record, long revision) {
     boolean isCopying =
-        record.getPhase() == StandbyStatus.Phase.FOLLOWING
-            && (!record.getHasCopy() || record.hasLoad());
+        record.getPhase() == Phase.FOLLOWING && (!record.getHasCopy() || record.hasLoad());
     StandbyStatus.Builder status = StandbyStatus.newBuilder();
     if (record.hasPromotion()) {
       status.setPromotion(record.getPromotion());
     }
     return status
-        .setPhase(isCopying ? StandbyStatus.Phase.COPYING : record.getPhase())
+        .setPhase(isCopying ? Phase.COPYING : record.getPhase())
         .setSourceClusterId(record.getSnapshot().getClusterId())
         .setRevision(revision)
         .setVerifiedRevision(record.getVerifiedRevision())

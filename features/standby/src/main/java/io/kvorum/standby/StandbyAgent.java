@@ -41,6 +41,7 @@ final class StandbyAgent implements Runnable {
   private final Optional<Discovery.ClientConfig> source;
   private final Environment environment;
   private final ThreadFactory clientThreads;
+  private final Runnable whileFollower;
   private Duration backoff = MIN_BACKOFF;
   private int sessions;
 
@@ -65,15 +66,18 @@ final class StandbyAgent implements Runnable {
       VerificationSchedule verification,
       LongSupplier nanoClock) {}
 
+  /// @param whileFollower runs several times per second while another member leads
   StandbyAgent(
       Standby.Replication replication,
       Optional<Discovery.ClientConfig> source,
       Environment environment,
-      ThreadFactory clientThreads) {
+      ThreadFactory clientThreads,
+      Runnable whileFollower) {
     this.replication = replication;
     this.source = source;
     this.environment = environment;
     this.clientThreads = clientThreads;
+    this.whileFollower = whileFollower;
   }
 
   @Override
@@ -84,6 +88,7 @@ final class StandbyAgent implements Runnable {
           Thread.sleep(runSession());
         } else {
           environment.lag().reset();
+          whileFollower.run();
           Thread.sleep(MIN_BACKOFF);
         }
       }
@@ -113,6 +118,15 @@ final class StandbyAgent implements Runnable {
         }
       } catch (SourceMismatchException e) {
         steps.propose(StandbyStep.newBuilder().setStop(String.valueOf(e.getMessage())));
+      } catch (RpcException e) {
+        if (!OutdatedUsers.isDenial(e)) {
+          throw e;
+        }
+        environment.lag().setUnreachable(false);
+        OutdatedUsers.setMarked(true, environment.store(), steps);
+        throw new StallException(
+            "the source denies access (%s), so the standby refuses clients; restart its members with --standby-user or --standby-cert for a user with the root role"
+                .formatted(ErrorMessages.of(e)));
       }
       log.atError()
           .addKeyValue("reason", steps.record().getStopReason())

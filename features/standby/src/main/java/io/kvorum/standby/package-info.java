@@ -22,6 +22,8 @@
 /// - Verifying: [VerificationSchedule] → [CopyVerifier] → [MemberComparison].
 /// - Promoting: [StandbyService] writes the operator's requests to the log. [FollowSession] sees
 ///   them in the record, raises the [SourceFence], and copies the source's last writes.
+///
+/// [StandbyGate] refuses the calls that a standby cannot serve.
 @NullMarked
 package io.kvorum.standby;
 

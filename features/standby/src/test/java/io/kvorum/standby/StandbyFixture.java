@@ -87,6 +87,22 @@ final class StandbyFixture {
             .getFirst());
   }
 
+  /// Starts a standby of three members that has no credentials for the source.
+  List<RunningMember> startAnonymousStandby() throws Exception {
+    List<RunningMember> members =
+        RunningMember.cluster(
+            directory.resolve("standby"),
+            3,
+            builder -> builder.features(FEATURES).set("standby-of", source.endpoint()));
+    members.forEach(this::track);
+    return members;
+  }
+
+  /// Returns a client without credentials.
+  RpcClient connectAnonymously(RunningMember member) {
+    return track(RpcClient.builder(member.endpoint()).build());
+  }
+
   static StandbyStatus status(RpcClient standby) {
     return standby
         .calls()
@@ -145,6 +161,11 @@ final class StandbyFixture {
 
   static List<KeyValue> keys(RpcClient client, long revision) {
     return client.kv().get(Get.of(RequestRange.all()).revision(revision)).join().getKvsList();
+  }
+
+  /// Returns the keys with a serializable read, which a standby serves even if it does not follow.
+  static List<KeyValue> localKeys(RpcClient client) {
+    return client.kv().get(Get.of(RequestRange.all()).serializable()).join().getKvsList();
   }
 
   static long revision(RpcClient client) {

@@ -4,6 +4,7 @@ import static io.kvorum.server.RunningMember.eventually;
 import static io.kvorum.standby.StandbyFixture.awaitPhase;
 import static io.kvorum.standby.StandbyFixture.awaitProblem;
 import static io.kvorum.standby.StandbyFixture.keys;
+import static io.kvorum.standby.StandbyFixture.localKeys;
 import static io.kvorum.standby.StandbyFixture.request;
 import static io.kvorum.standby.StandbyFixture.revision;
 import static io.kvorum.standby.StandbyFixture.status;
@@ -173,7 +174,7 @@ class StandbyIT {
     member.launch();
 
     awaitProblem(standby, "--standby-auto-resync");
-    assertThat(keys(standby, 0)).isEqualTo(copy);
+    assertThat(localKeys(standby)).isEqualTo(copy);
     member.stop();
     member.launch(builder -> builder.set("standby-auto-resync", "true"));
     fixture.awaitCaughtUp(standby);
@@ -204,7 +205,8 @@ class StandbyIT {
     member.launch(builder -> builder.set("standby-auto-resync", "true"));
 
     awaitPhase(standby, Phase.STOPPED);
-    assertThat(keys(standby, 0)).isEqualTo(copy);
+    assertThat(localKeys(standby)).isEqualTo(copy);
+    assertThatThrownBy(() -> member.readAll(0)).hasMessageContaining("does not follow");
     assertThat(new AdminClient(standby).doctor().join().getSeverity())
         .isEqualTo(Finding.Severity.CRITICAL);
     request(standby, Action.FORCE);
@@ -253,7 +255,7 @@ class StandbyIT {
     member.launch();
 
     awaitPhase(standby, Phase.STOPPED);
-    assertThat(revision(standby)).isEqualTo(12);
+    assertThat(status(standby).getRevision()).isEqualTo(12);
   }
 
   /// Writes revisions 2 to 12. The value is in the first of them, and on the last page of keys.

@@ -21,7 +21,8 @@ record Prober(Platform platform, Ledger ledger, Site site, Server server) {
       long sentMillis = platform.nowMillis();
       Optional<StandbyStatus> healthy =
           site.source().filter(_ -> platform.chance(0.4)).flatMap(_ -> findHealthyStandby());
-      Optional<Set<String>> keys = execute(ALL_KEYS);
+      Optional<Set<String>> keys =
+          site.source().isPresent() ? readStandby() : execute(platform.nowMillis(), ALL_KEYS);
       if (healthy.isPresent() && keys.isPresent()) {
         platform.record("green doctor", server.toString());
         ledger.checkHealthy(site, sentMillis, healthy.get(), keys.get());
@@ -31,7 +32,7 @@ record Prober(Platform platform, Ledger ledger, Site site, Server server) {
 
   private boolean tryWrite() {
     String key = ledger.newWrite(site);
-    Optional<Set<String>> keys = execute(Put.of(key, ""), ALL_KEYS);
+    Optional<Set<String>> keys = execute(platform.nowMillis(), Put.of(key, ""), ALL_KEYS);
     if (keys.isPresent()) {
       platform.record("acknowledged write", key + " on " + server);
       ledger.checkWrite(key, keys.get());
@@ -39,8 +40,16 @@ record Prober(Platform platform, Ledger ledger, Site site, Server server) {
     return keys.isPresent();
   }
 
-  private Optional<Set<String>> execute(Op... operations) {
+  /// A standby that does not follow refuses linearizable reads, but must still keep its keys. A
+  /// serializable read is just as current if another linearizable call has preceded it.
+  private Optional<Set<String>> readStandby() {
     long sentMillis = platform.nowMillis();
+    return server
+        .call(client -> client.auth().status())
+        .flatMap(_ -> execute(sentMillis, ALL_KEYS.serializable()));
+  }
+
+  private Optional<Set<String>> execute(long sentMillis, Op... operations) {
     Optional<Set<String>> keys =
         server
             .call(client -> client.kv().txn(Txn.when().then(operations)))
