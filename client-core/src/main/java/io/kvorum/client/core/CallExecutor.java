@@ -10,6 +10,7 @@ import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.client.core.RpcException.Outcome;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -147,7 +148,11 @@ public final class CallExecutor {
       MemberConnection connection = choose(kind);
       CallOptions options =
           options(connection, call.remainingNanos()).withExecutor(clientContext.executor());
-      ClientCall<ReqT, R> attempt = channel(connection, kind).newCall(method, options);
+      Channel channel =
+          method.equals(MaintenanceGrpc.getSnapshotMethod())
+              ? connection.backupChannel()
+              : channel(connection, kind);
+      ClientCall<ReqT, R> attempt = channel.newCall(method, options);
       ClientCalls.asyncServerStreamingCall(
           attempt,
           request,

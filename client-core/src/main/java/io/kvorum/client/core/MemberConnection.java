@@ -50,6 +50,15 @@ final class MemberConnection {
     return channel;
   }
 
+  /// Like [#channel], but a member sends heartbeats until a backup begins, as it does for etcd's Go
+  /// client, which it recognizes by this header.
+  Channel backupChannel() {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER), "3.7");
+    return ClientInterceptors.intercept(
+        channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+  }
+
   /// Like [#channel], but calls fail fast if the member has no leader.
   Channel leaderChannel() {
     return leaderChannel;

@@ -1,6 +1,9 @@
 package io.kvorum.server.service.maintenance;
 
+import io.grpc.BindableService;
 import io.grpc.Context;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.kvorum.backup.OnlineBackupSource;
@@ -48,7 +51,7 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /// Serves etcd's Maintenance API (spec/api.md §3.6).
-public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
+public final class MaintenanceService implements MaintenanceGrpc.AsyncService, BindableService {
   /// A version in a request; the patch number is optional.
   private static final Pattern VERSION_PATTERN = Pattern.compile("\\d+\\.\\d+(\\.\\d+([-+].*)?)?");
 
@@ -166,6 +169,11 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
   }
 
   @Override
+  public ServerServiceDefinition bindService() {
+    return ServerInterceptors.intercept(MaintenanceGrpc.bindService(this), new HeartbeatSupport());
+  }
+
+  @Override
   public void snapshot(SnapshotRequest request, StreamObserver<SnapshotResponse> observer) {
     long startNanos = nanoClock.getAsLong();
     var download =
@@ -174,7 +182,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             backups,
             backupPool,
             timer,
-            this::snapshotHeartbeat,
+            HeartbeatSupport.isPresent() ? Optional.of(this::snapshotHeartbeat) : Optional.empty(),
             closed -> {
               downloads.remove(closed);
               downloadRecorder.accept(nanoClock.getAsLong() - startNanos);

@@ -14,6 +14,7 @@ import java.io.InterruptedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -32,8 +33,9 @@ import org.slf4j.LoggerFactory;
 /// Streams one backup to a client (etcd API: Maintenance.Snapshot, spec/snapshot-file.md §1).
 ///
 /// A `backups-n` thread produces the backup in chunks, each of which becomes one piece. A slow
-/// client blocks that thread. Until the first chunk, which takes a pass over the store, the client
-/// receives heartbeats. Confined to the call's event loop, except for [#start] and [ChunkProducer].
+/// client blocks that thread. Until the first chunk, which takes a pass over the store, a client
+/// that [supports them][HeartbeatSupport] receives heartbeats. Confined to the call's event loop,
+/// except for [#start] and [ChunkProducer].
 final class SnapshotDownload implements ResponseSource {
   private static final Logger log = LoggerFactory.getLogger(SnapshotDownload.class);
 
@@ -65,25 +67,27 @@ final class SnapshotDownload implements ResponseSource {
   private record Demand(Piece piece, CompletableFuture<Boolean> hasMore) {}
 
   /// @param pool runs the producer
-  /// @param heartbeat returns a message without a blob
+  /// @param heartbeat returns a message without a blob; empty if the client must not receive any
   /// @param onClosed runs once, however the download ends
   SnapshotDownload(
       Executor loop,
       OnlineBackupSource backups,
       Executor pool,
       ScheduledExecutorService timer,
-      Supplier<SnapshotResponse> heartbeat,
+      Optional<Supplier<SnapshotResponse>> heartbeat,
       Consumer<SnapshotDownload> onClosed) {
     this.loop = loop;
     this.backups = backups;
     this.pool = pool;
     this.onClosed = onClosed;
     this.heartbeats =
-        timer.scheduleWithFixedDelay(
-            () -> loop.execute(() -> sendHeartbeat(heartbeat)),
-            HEARTBEAT_SECONDS,
-            HEARTBEAT_SECONDS,
-            TimeUnit.SECONDS);
+        heartbeat.isEmpty()
+            ? CompletableFuture.completedFuture(null)
+            : timer.scheduleWithFixedDelay(
+                () -> loop.execute(() -> sendHeartbeat(heartbeat.get())),
+                HEARTBEAT_SECONDS,
+                HEARTBEAT_SECONDS,
+                TimeUnit.SECONDS);
     account.pin(); // so that the call is ended if its client stalls
   }
 

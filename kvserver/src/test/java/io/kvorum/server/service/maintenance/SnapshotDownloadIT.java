@@ -3,8 +3,10 @@ package io.kvorum.server.service.maintenance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Metadata;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+import io.grpc.stub.MetadataUtils;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.SnapshotRequest;
 import io.kvorum.proto.etcd.SnapshotResponse;
@@ -93,7 +95,6 @@ class SnapshotDownloadIT {
     MaintenanceGrpc.newBlockingStub(fixture.channel())
         .snapshot(SnapshotRequest.getDefaultInstance())
         .forEachRemaining(messages::add);
-    messages.removeIf(message -> message.getBlob().isEmpty()); // heartbeats
     return messages;
   }
 
@@ -130,21 +131,29 @@ class SnapshotDownloadIT {
     assertThat(three.first.join().getBlob()).isNotEmpty();
   }
 
+  /// The other client has waited for longer than the one that receives a heartbeat. It could be
+  /// `grpcurl`, or the JSON gateway, whose JSON would lack the field `blob`.
   @Test
-  void waitingClient_backupNotStarted_receivesEmptyMessagesAndThenTheFile() {
+  void waitingClients_backupNotStarted_onlyEtcdsClientReceivesAMessageWithoutBytes() {
     ByteString digest = download().getLast().getBlob();
     StalledClient one = new StalledClient();
     StalledClient two = new StalledClient();
     var _ = one.first.join();
     var _ = two.first.join();
+    StalledClient other = new StalledClient();
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER), "3.7");
     Iterator<SnapshotResponse> messages =
         MaintenanceGrpc.newBlockingStub(fixture.channel())
+            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
             .withDeadlineAfter(Duration.ofSeconds(30))
             .snapshot(SnapshotRequest.getDefaultInstance());
 
     SnapshotResponse heartbeat = messages.next();
     one.call.cancel("enough", null);
+    two.call.cancel("enough", null);
 
+    assertThat(other.first.join().getBlob()).isNotEmpty();
     assertThat(heartbeat.getBlob()).isEmpty();
     assertThat(heartbeat.getRemainingBytes()).isBetween(24L << 20, 25L << 20);
     List<SnapshotResponse> rest = new ArrayList<>();
