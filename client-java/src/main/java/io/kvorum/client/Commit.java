@@ -53,10 +53,8 @@ final class Commit {
                 result.complete(response);
               } else if (canReplaceLeases
                   && Failures.translate(error).reason() == Reason.LEASE_LOST) {
-                writer
-                    .runtime()
-                    .ttlLeases()
-                    .clear(); // a restore has lost a shared lease, or etcd has revoked it
+                // A shared lease has been revoked, or lost in a restore.
+                writer.runtime().ttlLeases().clear();
                 attempt(false);
               } else {
                 result.completeExceptionally(error);

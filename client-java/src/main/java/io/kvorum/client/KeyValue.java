@@ -69,7 +69,8 @@ public final class KeyValue<K, V> {
     return version;
   }
 
-  /// The lease that the key is attached to, if any. A key with a TTL shares it with others.
+  /// The lease that the key is attached to. Empty if there is none, and for a key that was put with
+  /// a TTL, which shares its lease with unrelated keys.
   public OptionalLong leaseId() {
     return leaseId;
   }

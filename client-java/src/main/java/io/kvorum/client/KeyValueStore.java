@@ -26,7 +26,7 @@ public interface KeyValueStore<K, V> extends KeyValueReader<K, V> {
   ///
   /// Keys that expire at about the same time share a lease, so a key can outlive its TTL by 5%, but
   /// by at least one and at most 60 seconds. That sum is rounded up to whole seconds and to the
-  /// server's minimum. To end one key early, delete it. Kvorum refuses to revoke such a lease.
+  /// server's minimum. To end one key early, delete it.
   long put(K key, V value, Duration ttl);
 
   /// Creates a key, and returns false if it already exists.

@@ -94,7 +94,9 @@ record Keyspace<K, V>(ByteString namespace, Codec<K> keys, Codec<V> values) {
         stored.getCreateRevision(),
         stored.getModRevision(),
         stored.getVersion(),
-        stored.getLease() == 0 ? OptionalLong.empty() : OptionalLong.of(stored.getLease()));
+        stored.getLease() == 0 || TtlLeases.isShared(stored.getLease())
+            ? OptionalLong.empty()
+            : OptionalLong.of(stored.getLease()));
   }
 
   private static <T> ByteString encode(Codec<T> codec, T object, String role) {

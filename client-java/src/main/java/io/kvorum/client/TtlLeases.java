@@ -1,7 +1,6 @@
 package io.kvorum.client;
 
 import io.kvorum.client.core.LeaseClient;
-import io.kvorum.client.core.SharedLeaseIds;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Map;
@@ -11,6 +10,9 @@ import java.util.concurrent.CompletableFuture;
 
 /// The leases of keys with a TTL, which nobody keeps alive. Keys that expire at about the same time
 /// share one, because each lease takes memory on every member until it expires. Thread-safe.
+///
+/// Ending such a lease to delete one key would delete unrelated ones too, so the API never reveals
+/// it. Its ID has a prefix, by which any client can tell it from the others when it reads a key.
 final class TtlLeases {
   /// How much longer than a key's TTL its lease can last: a twentieth, within these bounds.
   private static final int SLACK_DIVISOR = 20;
@@ -20,6 +22,11 @@ final class TtlLeases {
 
   /// Bounds the keys that one expiry deletes.
   private static final int MAX_USES = 1000;
+
+  /// The upper 24 bits of the IDs, which are arbitrary.
+  private static final long ID_PREFIX = 0x77154a;
+
+  private static final int RANDOM_BITS = 40;
 
   private static final class SharedLease {
     final CompletableFuture<Long> id = new CompletableFuture<>();
@@ -46,6 +53,10 @@ final class TtlLeases {
     this.client = client;
   }
 
+  static boolean isShared(long leaseId) {
+    return leaseId >>> RANDOM_BITS == ID_PREFIX;
+  }
+
   /// Returns the ID of a lease that lasts for at least `ttl` from now.
   CompletableFuture<Long> leaseFor(Duration ttl, Duration timeout) {
     Duration now = Duration.ofNanos(System.nanoTime() - originNanos);
@@ -69,7 +80,7 @@ final class TtlLeases {
     var unused =
         client
             .withTimeout(timeout)
-            .grant(SharedLeaseIds.next(random), leaseTtl)
+            .grant(ID_PREFIX << RANDOM_BITS | random.nextLong(1L << RANDOM_BITS), leaseTtl)
             .whenComplete((granted, failure) -> {
               if (failure == null) {
                 created.id.complete(granted.getID());

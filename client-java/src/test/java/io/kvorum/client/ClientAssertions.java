@@ -24,4 +24,11 @@ final class ClientAssertions {
                     .as(e.toString())
                     .isEqualTo(List.of(reason, outcome)));
   }
+
+  /// Returns the lease that the server has stored for a key of a namespace, or 0. The API does not
+  /// reveal that of a key with a TTL.
+  static long storedLease(TestNamespace namespace, String key) {
+    var rpc = ((DefaultKvorumClient) namespace.client()).runtime.rpc();
+    return rpc.kv().get(namespace.prefix() + key).join().getKvs(0).getLease();
+  }
 }

@@ -1,6 +1,7 @@
 package io.kvorum.client;
 
 import static io.kvorum.client.ClientAssertions.assertFails;
+import static io.kvorum.client.ClientAssertions.storedLease;
 import static io.kvorum.client.ClientException.Outcome.NOT_APPLIED;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -24,7 +25,7 @@ class FenceContractIT {
     assertThat(fenced.putIfAbsent("a", "3")).isFalse();
     assertThat(fenced.putIfAbsent("c", "3")).isTrue();
     assertThat(fenced.update("b", value -> value + "!")).isEqualTo("2!");
-    assertThat(fenced.get("b").orElseThrow().leaseId()).isPresent();
+    assertThat(storedLease(namespace, "data/b")).isNotZero();
     assertThat(fenced.delete("a")).isTrue();
     assertThat(fenced.async().delete("a").join()).isFalse();
     assertThat(fenced.deletePrefix("")).isEqualTo(2);

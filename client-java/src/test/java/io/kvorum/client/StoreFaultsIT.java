@@ -40,28 +40,31 @@ class StoreFaultsIT {
     this.client = KvorumClient.builder(kvorum.endpoints()).timeout(MINUTE).build();
   }
 
-  @Test
-  void keysWithATtl_leaseOfOneRevoked_isRefusedAndAllStay() {
-    client.put("a", "v", Duration.ofHours(1));
-    client.put("b", "v", Duration.ofHours(1));
-    long shared = client.get("a").orElseThrow().leaseId().orElseThrow();
-
-    assertThatThrownBy(((DefaultKvorumClient) client).runtime.rpc().lease().revoke(shared)::join)
-        .hasMessageContaining("delete the key instead");
-
-    assertThat(client.scanPrefix("").keys()).containsExactly("a", "b");
+  /// Returns the lease that the server has stored for a key.
+  private long storedLease(String key) {
+    return ((DefaultKvorumClient) client).runtime.rpc().kv().get(key).join().getKvs(0).getLease();
   }
 
   @Test
-  void sharedLeaseGone_putWithTtl_grantsAnother() {
+  void keysWithATtl_read_doNotRevealTheLeaseThatTheyShare() {
     client.put("a", "v", Duration.ofHours(1));
-    long gone = client.get("a").orElseThrow().leaseId().orElseThrow();
-    kvorum.expireLease(gone);
+    client.put("b", "v", Duration.ofHours(1));
+
+    assertThat(storedLease("a")).isNotZero().isEqualTo(storedLease("b"));
+    assertThat(client.scanPrefix("")).hasSize(2).allMatch(key -> key.leaseId().isEmpty());
+  }
+
+  @Test
+  void sharedLeaseRevoked_putWithTtl_grantsAnother() {
+    client.put("a", "v", Duration.ofHours(1));
+    long gone = storedLease("a");
+    var unused = ((DefaultKvorumClient) client).runtime.rpc().lease().revoke(gone).join();
 
     long revision = client.put("b", "v", Duration.ofHours(1));
 
+    assertThat(client.get("a")).isEmpty();
     assertThat(client.get("b").orElseThrow().modRevision()).isEqualTo(revision);
-    assertThat(client.get("b").orElseThrow().leaseId().orElseThrow()).isNotEqualTo(gone);
+    assertThat(storedLease("b")).isNotIn(0L, gone);
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.kvorum.client;
 
 import static io.kvorum.client.ClientAssertions.assertFails;
+import static io.kvorum.client.ClientAssertions.storedLease;
 import static io.kvorum.client.ClientException.Outcome.NOT_APPLIED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -233,16 +234,17 @@ class TransactionContractIT {
   }
 
   @ContractTest
-  void keyWithTtl_updateIfUnchanged_keepsIt(KvorumClient client) {
+  void keyWithTtl_updateIfUnchanged_keepsIt(KvorumClient client, TestNamespace namespace) {
     long revision = client.put("k", "1", Duration.ofHours(1));
 
     assertThat(client.updateIfUnchanged("k", "2", revision)).isPresent();
 
-    assertThat(client.get("k").orElseThrow().leaseId()).isPresent();
+    assertThat(storedLease(namespace, "k")).isNotZero();
   }
 
   @ContractTest
-  void keysWithTtl_updatedThroughEachApi_keepItUntilAPut(KvorumClient client) {
+  void keysWithTtl_updatedThroughEachApi_keepItUntilAPut(
+      KvorumClient client, TestNamespace namespace) {
     Duration hour = Duration.ofHours(1);
     long revision = client.async().put("async", "1", hour).join();
     assertThat(client.async().putIfAbsent("batch", "1", hour).join()).isTrue();
@@ -260,9 +262,9 @@ class TransactionContractIT {
 
     assertThat(client.scanPrefix(""))
         .hasSize(4)
-        .allMatch(key -> key.value().equals("2") && key.leaseId().isPresent());
+        .allMatch(key -> key.value().equals("2") && storedLease(namespace, key.key()) != 0);
     client.put("stored", "3");
-    assertThat(client.get("stored").orElseThrow().leaseId()).isEmpty();
+    assertThat(storedLease(namespace, "stored")).isZero();
   }
 
   @ContractTest
@@ -281,6 +283,6 @@ class TransactionContractIT {
 
     puts.subList(1, 3).forEach(CompletableFuture::join);
     assertThat(client.scanPrefix("").keys()).containsExactly("b", "c");
-    assertThat(client.scanPrefix("").stream().map(KeyValue::leaseId).distinct()).hasSize(1);
+    assertThat(storedLease(namespace, "b")).isNotZero().isEqualTo(storedLease(namespace, "c"));
   }
 }

@@ -89,8 +89,8 @@ public interface TestCluster extends AutoCloseable {
   Fault loseNextResponse();
 
   /// Fault: expires a lease now, and returns once its keys have been deleted. The Java client's
-  /// permits and registrations report the IDs of their leases. The lease of a key with a TTL also
-  /// holds that client's other keys that expire at about the same time, as in a real expiry.
+  /// permits and registrations report the IDs of their leases. A key with a TTL reports none, so
+  /// delete it instead.
   ///
   /// @throws IllegalArgumentException if the lease does not exist
   void expireLease(long leaseId);

@@ -66,10 +66,6 @@ public final class GrpcErrors {
   public static final Status TOO_MANY_LEASES =
       Status.RESOURCE_EXHAUSTED.withDescription(
           "kvorum: too many leases; revoke some, or give the members a larger heap");
-  public static final Status SHARED_LEASE =
-      Status.FAILED_PRECONDITION.withDescription(
-          "kvorum: unrelated keys with a TTL share this lease, so it cannot be revoked; delete the"
-              + " key instead");
   private static final Status TIMED_OUT =
       Status.UNAVAILABLE.withDescription("etcdserver: request timed out");
   public static final Status STOPPED =

@@ -4,7 +4,6 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.kvorum.client.core.SharedLeaseIds;
 import io.kvorum.common.Invariant;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.lease.TimeToLiveResult;
@@ -57,13 +56,8 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     LeaseGrantRequest withDefaults(LeaseGrantRequest request) {
       return request.toBuilder()
           .setTTL(Math.max(request.getTTL(), minTtlSeconds))
-          .setID(request.getID() == 0 ? newId() : request.getID())
+          .setID(request.getID() == 0 ? random.nextLong(1, Long.MAX_VALUE) : request.getID())
           .build();
-    }
-
-    private long newId() {
-      long id = random.nextLong(1, Long.MAX_VALUE);
-      return SharedLeaseIds.contains(id) ? newId() : id;
     }
   }
 
@@ -110,10 +104,6 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
   public void leaseRevoke(
       LeaseRevokeRequest request, StreamObserver<LeaseRevokeResponse> observer) {
     Reply<LeaseRevokeResponse> reply = Reply.to(observer);
-    if (SharedLeaseIds.contains(request.getID())) {
-      reply.fail(GrpcErrors.SHARED_LEASE);
-      return;
-    }
     writeExecutor.propose(
         LogCommand.newBuilder().setLeaseRevoke(request),
         reply,
