@@ -26,6 +26,7 @@ public final class CommandMain {
 
   /// Runs the command selected by the process arguments and exits the JVM.
   public static void runAndExit(CommandTree tree, String[] arguments) {
+    CallerDescriptors.record();
     configureJvm();
     SignalTrap signals = new SignalTrap();
     int exitCode = ExitCode.ERROR;

@@ -23,6 +23,7 @@ import java.util.function.Consumer;
 /// @param interrupted completes on SIGINT or SIGTERM
 record LockHolder(
     CommandContext context,
+    Session session,
     LockHandle handle,
     RangeResponse key,
     CompletableFuture<Void> interrupted) {
@@ -48,7 +49,7 @@ record LockHolder(
       if (key.getKvsCount() == 0) {
         throw sessionExpired();
       }
-      action.accept(new LockHolder(context, handle, key, interrupted));
+      action.accept(new LockHolder(context, session, handle, key, interrupted));
     } catch (LockLostException _) {
       throw sessionExpired();
     }

@@ -62,7 +62,12 @@ public final class Session implements AutoCloseable {
 
   /// Whether this session's locks are currently guaranteed to be valid.
   public boolean isAlive() {
-    return !isTerminated && keepAlive.remaining().compareTo(Duration.ZERO) > 0;
+    return !isTerminated && remaining().compareTo(Duration.ZERO) > 0;
+  }
+
+  /// How long the lease is guaranteed to last, even if it cannot be renewed again.
+  public Duration remaining() {
+    return keepAlive.remaining();
   }
 
   /// Acquires a lock. The future completes once the lock is held, or fails with [LockLostException]
