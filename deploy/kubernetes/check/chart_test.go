@@ -19,6 +19,7 @@ import (
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	"k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -55,12 +56,29 @@ type objects struct {
 	removal  *batchv1.Job
 	records  []*corev1.ConfigMap
 	monitor  *serviceMonitor
+	secret   *corev1.Secret
+	policy   *networkingv1.NetworkPolicy
 }
 
-// installed fakes the lookup template function for a cluster that contains a StatefulSet, and the record of the recovery "past".
+// installed fakes the lookup template function for a cluster that contains these objects, by name.
 type installed struct {
 	dynamic.NamespaceableResourceInterface
-	set *appsv1.StatefulSet
+	byName map[string]any
+}
+
+// live returns what a cluster contains once these objects have been applied, and the record of the recovery "past".
+func (o objects) live() installed {
+	byName := map[string]any{"blue-kvorum-recovered-past": &corev1.ConfigMap{}}
+	if o.set != nil {
+		byName[o.set.Name] = o.set
+	}
+	if o.secret != nil {
+		byName[o.secret.Name] = o.secret
+	}
+	for _, record := range o.records {
+		byName[record.Name] = record
+	}
+	return installed{byName: byName}
 }
 
 func (i installed) GetClientFor(string, string) (dynamic.NamespaceableResourceInterface, bool, error) {
@@ -70,25 +88,27 @@ func (i installed) GetClientFor(string, string) (dynamic.NamespaceableResourceIn
 func (i installed) Namespace(string) dynamic.ResourceInterface { return i }
 
 func (i installed) Get(_ context.Context, name string, _ metav1.GetOptions, _ ...string) (*unstructured.Unstructured, error) {
-	if name != i.set.Name && name != "blue-kvorum-recovered-past" {
+	object, exists := i.byName[name]
+	if !exists {
 		return nil, errors.NewNotFound(corev1.Resource("configmaps"), name)
 	}
-	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(i.set)
+	fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(object)
 	return &unstructured.Unstructured{Object: fields}, err
 }
 
 // render returns the objects that Helm would send to Kubernetes for the release "blue" in the namespace "prod".
-// For an upgrade, before is the installed StatefulSet.
-func render(t *testing.T, before *appsv1.StatefulSet, set values, extraAPIs ...string) (objects, error) {
+// For an upgrade, before has the installed objects. Without a StatefulSet, they are what an uninstalled release has left.
+func render(t *testing.T, before *objects, set values, extraAPIs ...string) (objects, error) {
 	t.Helper()
 	return renderRelease(t, "blue", before, set, extraAPIs...)
 }
 
-func renderRelease(t *testing.T, name string, before *appsv1.StatefulSet, set values, extraAPIs ...string) (objects, error) {
+func renderRelease(t *testing.T, name string, before *objects, set values, extraAPIs ...string) (objects, error) {
 	t.Helper()
 	chart, err := loader.Load("../kvorum")
 	check(t, err)
-	release := chartutil.ReleaseOptions{Name: name, Namespace: "prod", IsInstall: before == nil, IsUpgrade: before != nil}
+	isUpgrade := before != nil && before.set != nil
+	release := chartutil.ReleaseOptions{Name: name, Namespace: "prod", IsInstall: !isUpgrade, IsUpgrade: isUpgrade}
 	cluster := chartutil.DefaultCapabilities.Copy()
 	cluster.APIVersions = slices.Concat(cluster.APIVersions, extraAPIs)
 	all, err := chartutil.ToRenderValues(chart, set, release, cluster)
@@ -97,7 +117,7 @@ func renderRelease(t *testing.T, name string, before *appsv1.StatefulSet, set va
 	if before == nil {
 		files, err = engine.Render(chart, all)
 	} else {
-		files, err = engine.RenderWithClientProvider(chart, all, installed{set: before})
+		files, err = engine.RenderWithClientProvider(chart, all, before.live())
 	}
 	if err != nil {
 		return objects{}, err
@@ -131,6 +151,10 @@ func (o *objects) add(t *testing.T, file, document string) {
 		o.services[object.Name] = object
 	case *policyv1.PodDisruptionBudget:
 		o.budget = object
+	case *corev1.Secret:
+		o.secret = object
+	case *networkingv1.NetworkPolicy:
+		o.policy = object
 	case *batchv1.Job:
 		o.removal = object
 	case *corev1.ConfigMap:
@@ -215,7 +239,7 @@ func TestBackupsHaveTheirOwnDisk(t *testing.T) {
 	}
 
 	same(t, "disks", disks, map[string]string{"data": "10Gi", "backups": "16Gi"})
-	same(t, "mounts", mounts, map[string]string{"data": "/var/lib/kvorum", "backups": "/var/backups/kvorum"})
+	same(t, "mounts", mounts, map[string]string{"data": "/var/lib/kvorum", "backups": "/var/backups/kvorum", "peer-certificates": "/etc/kvorum/peer"})
 	same(t, "number of disks without backups", len(without.VolumeClaimTemplates), 1)
 	if command := fmt.Sprint(without.Template.Spec.Containers[0].Command); strings.Contains(command, "--archive") {
 		t.Errorf("there are backups without a disk: %s", command)
@@ -224,7 +248,7 @@ func TestBackupsHaveTheirOwnDisk(t *testing.T) {
 
 func TestBucketReplacesTheDisk(t *testing.T) {
 	archive := values{"url": "s3://bucket/*", "recipients": []any{"age1a", "age1b"}, "interval": 0, "credentialsSecret": "aws"}
-	found := mustRender(t, values{"archive": archive, "serviceAccountName": "archiver"})
+	found := mustRender(t, values{"archive": archive, "serviceAccountName": "archiver", "peerTls": false})
 	pod, removal := found.set.Spec.Template.Spec, found.removal.Spec.Template.Spec
 
 	said := run(t, pod.Containers[0], "HOSTNAME=blue-kvorum-0")
@@ -323,15 +347,19 @@ func TestGrowingRestartsNobody(t *testing.T) {
 }
 
 func TestRejectedValues(t *testing.T) {
-	seven := mustRender(t, values{"replicas": 7}).set
-	stopped := mustRender(t, values{"replicas": 0}).set
-	stopping := stopped.DeepCopy()
-	stopping.Status.Replicas = 1
-	recovered := mustRender(t, recovery("past", "blue-kvorum-1", "data")).set
-	restoring := mustRender(t, recoveryWith("s3://bucket", values{"point": 7})).set
-	withoutBackups := mustRender(t, values{"archive": values{"size": ""}}).set
+	release := func(set values) *objects { return new(mustRender(t, set)) }
+	seven := release(values{"replicas": 7})
+	stopped, stopping := release(values{"replicas": 0}), release(values{"replicas": 0})
+	stopping.set.Status.Replicas = 1
+	recovered := release(recovery("past", "blue-kvorum-1", "data"))
+	restoring := release(recoveryWith("s3://bucket", values{"point": 7}))
+	restoring.records = nil
+	withoutBackups := release(values{"archive": values{"size": ""}})
+	ownCertificate := release(values{"peerTlsSecret": "own"})
+	plaintext, degraded := plaintextRelease(t, 3), plaintextRelease(t, 3)
+	degraded.set.Status.ReadyReplicas = 2
 	for _, example := range []struct {
-		before *appsv1.StatefulSet
+		before *objects
 		set    values
 		reason string
 	}{
@@ -361,7 +389,18 @@ func TestRejectedValues(t *testing.T) {
 		{seven, values{"replicas": 0}, ""},
 		{seven, values{"replicas": 3}, "3 of 7 members are no majority"},
 		{seven, values{"replicas": 7, "initialMembers": 5}, "the cluster was bootstrapped with 3 members, not 5"},
-		{seven, values{"replicas": 7, "peerTlsSecret": "new"}, "peerTlsSecret cannot be added to or removed from a running cluster"},
+		{nil, values{"peerTls": "yes"}, "peerTls must be"},
+		{nil, values{"peerTls": false, "peerTlsSecret": "own"}, "remove one of them"},
+		{seven, values{"replicas": 7, "peerTls": false}, "cannot be turned off"},
+		{seven, values{"replicas": 7, "peerTlsSecret": "own"}, "would not trust each other"},
+		{stopped, values{"peerTlsSecret": "own"}, ""},
+		{ownCertificate, values{}, "would not trust each other"},
+		{ownCertificate, values{"peerTlsSecret": "renamed"}, ""},
+		{plaintext, values{"peerTlsSecret": "own"}, "also set peerTls=true"},
+		{plaintext, values{"peerTlsSecret": "own", "peerTls": true}, ""},
+		{plaintext, values{"peerTls": true, "replicas": 5}, "replicas must not change"},
+		{degraded, values{"peerTls": true}, "all must be ready"},
+		{plaintextRelease(t, 2), values{"peerTls": true, "replicas": 2, "initialMembers": 2}, "cannot be 2"},
 		{seven, values{"replicas": 7, "clientTlsSecret": "new"}, ""},
 		{seven, values{"replicas": 4}, ""},
 		{withoutBackups, values{}, "kubectl delete statefulset -n prod blue-kvorum --cascade=orphan"},
@@ -383,7 +422,7 @@ func TestStart(t *testing.T) {
 			"blue-kvorum-2=http://blue-kvorum-2.blue-kvorum-peers.prod.svc:2380 --initial-cluster-token=blue"
 		join = "--join=http://blue-kvorum.prod.svc:2379"
 	)
-	container := mustRender(t, values{"extraFlags": []any{"--max-txn-ops=7"}}).set.Spec.Template.Spec.Containers[0]
+	container := mustRender(t, values{"peerTls": false, "extraFlags": []any{"--max-txn-ops=7"}}).set.Spec.Template.Spec.Containers[0]
 	for ordinal, want := range map[int]string{0: bootstrap, 2: bootstrap, 3: join, 10: join} {
 		pod := fmt.Sprintf("blue-kvorum-%d", ordinal)
 
@@ -451,7 +490,7 @@ func TestCertificates(t *testing.T) {
 
 // Members are added and removed with the credentials in the secret.
 func TestRootSecret(t *testing.T) {
-	found := mustRender(t, values{"rootSecret": "admin"})
+	found := mustRender(t, values{"rootSecret": "admin", "peerTls": false})
 	for _, pod := range []corev1.PodSpec{found.set.Spec.Template.Spec, found.removal.Spec.Template.Spec} {
 		variables := map[string]string{}
 		for _, variable := range pod.Containers[0].Env {

@@ -21,7 +21,7 @@ const maxPods = 4
 
 // cluster stands in for Kubernetes, and runs the chart's unmodified scripts with the launcher in $KVORUM. A pod is a process with its
 // own loopback address, which a hosts file maps to its name. As with the headless service, names resolve whether or not a pod is
-// ready. The service for clients always routes to pod 0. The bootstrap is never recorded, as if Helm had skipped the hooks.
+// ready. The service for clients routes to one pod, at first pod 0. The bootstrap is never recorded, as if Helm had skipped the hooks.
 type cluster struct {
 	t         *testing.T
 	directory string
@@ -42,13 +42,9 @@ func newCluster(t *testing.T, subnet int, chartValues values) *cluster {
 		t.Skip("KVORUM does not name a launcher")
 	}
 	t.Parallel()
-	set := mustRender(t, chartValues).set
-	c := &cluster{t, t.TempDir(), subnet, set.Spec.Template.Spec.Containers[0], map[int]*exec.Cmd{}}
-	hosts := "127.0.0.1 localhost\n" + c.address(0) + " blue-kvorum.prod.svc\n"
-	for pod := range maxPods {
-		hosts += fmt.Sprintf("%s blue-kvorum-%d.blue-kvorum-peers.prod.svc\n", c.address(pod), pod)
-	}
-	check(t, os.WriteFile(c.path("hosts"), []byte(hosts), 0o600))
+	c := &cluster{t: t, directory: t.TempDir(), subnet: subnet, pods: map[int]*exec.Cmd{}}
+	c.apply(mustRender(t, chartValues))
+	c.routeServiceTo(0)
 	check(t, os.WriteFile(c.path("kvorum"), []byte("#!/bin/bash\nexec \"$KVORUM\" \"${@//0.0.0.0/$POD_IP}\"\n"), 0o700))
 	// Bash does not read the hosts file. Its probes reach the service, and no pod.
 	check(t, os.WriteFile(c.path("timeout"), []byte("#!/bin/bash\n[[ $4 == */blue-kvorum.prod.svc/* ]]\n"), 0o700))
@@ -63,6 +59,32 @@ func newCluster(t *testing.T, subnet int, chartValues values) *cluster {
 	return c
 }
 
+// apply sets the template of the pods that start from now on, and writes the files of the generated secret.
+func (c *cluster) apply(release objects) {
+	c.template = release.set.Spec.Template.Spec.Containers[0]
+	if release.secret != nil {
+		for name, content := range release.secret.Data {
+			check(c.t, os.WriteFile(c.path(name), content, 0o600))
+		}
+	}
+}
+
+func (c *cluster) routeServiceTo(target int) {
+	hosts := "127.0.0.1 localhost\n" + c.address(target) + " blue-kvorum.prod.svc\n"
+	for pod := range maxPods {
+		hosts += fmt.Sprintf("%s blue-kvorum-%d.blue-kvorum-peers.prod.svc\n", c.address(pod), pod)
+	}
+	check(c.t, os.WriteFile(c.path("hosts.new"), []byte(hosts), 0o600))
+	check(c.t, os.Rename(c.path("hosts.new"), c.path("hosts")))
+}
+
+func (c *cluster) enableAuth() {
+	c.post(0, "auth/user/add", `{"name": "root", "password": "secret"}`)
+	c.post(0, "auth/role/add", `{"name": "root"}`)
+	c.post(0, "auth/user/grant", `{"user": "root", "role": "root"}`)
+	c.post(0, "auth/enable", `{}`)
+}
+
 // install starts three pods, and stores a key.
 func install(t *testing.T, subnet int) *cluster {
 	c := newCluster(t, subnet, values{"rootSecret": "admin", "archive": values{"size": ""}})
@@ -74,10 +96,7 @@ func install(t *testing.T, subnet int) *cluster {
 
 func TestLostVolumes(t *testing.T) {
 	c := install(t, 79)
-	c.post(0, "auth/user/add", `{"name": "root", "password": "secret"}`)
-	c.post(0, "auth/role/add", `{"name": "root"}`)
-	c.post(0, "auth/user/grant", `{"user": "root", "role": "root"}`)
-	c.post(0, "auth/enable", `{}`)
+	c.enableAuth()
 	before := c.members()
 
 	t.Log("one volume is deleted")
@@ -138,7 +157,7 @@ func TestScalingAndRemoval(t *testing.T) {
 		c.awaitWaiting("an operator", pod)
 		same(t, "number of members", len(c.members()), 3)
 
-		c.post(0, "cluster/member/add", `{"peerURLs": ["http://`+name+`.blue-kvorum-peers.prod.svc:2380"]}`)
+		c.post(0, "cluster/member/add", `{"peerURLs": ["https://`+name+`.blue-kvorum-peers.prod.svc:2380"]}`)
 		c.awaitReady(pod)
 		c.checkData(pod)
 	}
@@ -187,7 +206,7 @@ func (c *cluster) start(pods ...int) {
 		command.Env = append(command.Env, fmt.Sprint("HOSTNAME=blue-kvorum-", pod), "POD_IP="+c.address(pod))
 		for _, variable := range c.template.Env {
 			if variable.ValueFrom == nil {
-				command.Env = append(command.Env, variable.Name+"="+variable.Value)
+				command.Env = append(command.Env, variable.Name+"="+strings.Replace(variable.Value, "/etc/kvorum/peer", c.directory, 1))
 			} else if reference := variable.ValueFrom.SecretKeyRef; reference != nil {
 				command.Env = append(command.Env, variable.Name+"="+secret[reference.Key])
 			}

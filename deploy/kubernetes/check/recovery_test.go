@@ -43,7 +43,7 @@ func TestPodsReadTheRecords(t *testing.T) {
 func TestClusterFormsOnce(t *testing.T) {
 	container := mustRender(t, values{}).set.Spec.Template.Spec.Containers[0]
 
-	said := run(t, container, "HOSTNAME=blue-kvorum-0", "FORMED=true")
+	said := run(t, container, "HOSTNAME=blue-kvorum-0", "FORMED=true", "MEMBERS="+list(1, 2))
 
 	if strings.Contains(said, "--initial-cluster") || !strings.Contains(said, "--join") {
 		t.Error(said)
@@ -80,6 +80,7 @@ func TestPointAppliesOnlyToArchives(t *testing.T) {
 func TestOnlyTheRecoveryHasThePrivateKey(t *testing.T) {
 	set := recoveryWith("s3://bucket", values{"identitySecret": "key"})
 	set["archive"] = values{"url": "s3://bucket", "credentialsSecret": "aws"}
+	set["peerTls"] = false
 	pod := mustRender(t, set).set.Spec.Template.Spec
 	container, secret := pod.InitContainers[0], pod.Volumes[0]
 	mount, directory := container.VolumeMounts[1], t.TempDir()
@@ -131,6 +132,7 @@ func TestDataDirectories(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			root := writeVolume(t, example.before)
+			check(t, os.WriteFile(filepath.Join(root, "peer-tls"), nil, 0o600))
 
 			for range 2 { // a restart changes nothing
 				said, err := runIn(t, root, example.container, strings.Split("HOSTNAME=blue-kvorum-"+example.ordinal+"&"+example.variables, "&")...)

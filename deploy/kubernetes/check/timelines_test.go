@@ -20,7 +20,7 @@ func TestEveryListedTimelineIsRestored(t *testing.T) {
 	const writer = "Db_1.example.com (é*)"
 	archive := filepath.Join(t.TempDir(), "archive")
 	c := newCluster(t, 81, values{
-		"replicas": 1, "initialMembers": 1, "archive": values{"url": archive},
+		"replicas": 1, "initialMembers": 1, "peerTls": false, "archive": values{"url": archive},
 		"extraFlags": []any{"--name=" + writer, "--initial-cluster=" + writer + "=http://blue-kvorum-0.blue-kvorum-peers.prod.svc:2380"},
 	})
 	// The service has no endpoints, as during a recovery.
@@ -77,7 +77,7 @@ func (c *cluster) archiveWrites(archive string, texts ...string) {
 // restore recovers a timeline onto an empty volume, and returns the value that the pod then serves.
 func (c *cluster) restore(archive, timeline string) string {
 	set := recoveryWith(archive, values{"pod": "blue-kvorum-0", "incarnation": timeline})
-	set["archive"] = values{"size": ""}
+	set["archive"], set["peerTls"] = values{"size": ""}, false
 	pod := mustRender(c.t, set).set.Spec.Template.Spec
 	check(c.t, os.RemoveAll(c.volume(0)))
 	c.run(slices.Concat(pod.InitContainers[0].Command, pod.InitContainers[0].Args)...)

@@ -71,9 +71,14 @@ recovery:
   flags: [--bump-revision=1000000000, --mark-compacted]
 
 # Secrets that enable client and peer TLS. They contain tls.crt, tls.key and ca.crt, as written by cert-manager. docs/operate/tls.md
-# lists the names that the certificates must cover. Peer TLS cannot be enabled later.
+# lists the names that the certificates must cover. Without peerTlsSecret, the chart generates the peers' certificate.
 clientTlsSecret: ""
 peerTlsSecret: ""
+
+# Whether members authenticate each other with TLS, and whether a NetworkPolicy admits only members to their peer port. With auto, a new
+# cluster has both, and an existing one keeps what it has. See "Protect the peer port" in docs/operate/kubernetes.md.
+peerTls: auto
+networkPolicy: auto
 
 # A secret with the username and password of a user with the root role. Members need it to join or to replace themselves once
 # authentication is enabled. See docs/operate/auth.md.

@@ -4,17 +4,17 @@ set -euo pipefail
 shopt -s nullglob
 trap 'exit 143' TERM # process 1 has no default handler
 host=$HOSTNAME.{{ include "kvorum.domain" . }}
-peer_url={{ include "kvorum.scheme" .Values.peerTlsSecret }}://$host:2380
+peer_url={{ include "kvorum.peerScheme" . }}://$host:2380
 
 await() { until "${@:2}"; do echo "waiting for $1" && sleep 5; done; }
 
-# Sets $members. The read is linearizable, so it succeeds only if a cluster with a quorum is serving. The probe fails fast while
-# no pod is ready, whereas the command would retry until its timeout.
-list_members() {
-  timeout 5 bash -c ': </dev/tcp/{{ include "kvorum.name" . }}.{{ .Release.Namespace }}.svc/2379' 2>/dev/null &&
-    members=$(kvorum ctl --endpoints={{ include "kvorum.url" . }} --command-timeout=30s member list)
-}
-is_listed() { [[ $members == *", $HOSTNAME, "* || $members == *"$peer_url"* ]]; }
+# Fails fast while no pod is ready, whereas a command would retry until its timeout.
+has_endpoints() { timeout 5 bash -c ': </dev/tcp/{{ include "kvorum.name" . }}.{{ .Release.Namespace }}.svc/2379' 2>/dev/null; }
+ctl() { kvorum ctl --endpoints={{ include "kvorum.url" . }} --command-timeout=30s "$@"; }
+
+# Sets $members. The read is linearizable, so it succeeds only if a cluster with a quorum is serving.
+list_members() { has_endpoints && members=$(ctl member list); }
+is_listed() { [[ $members == *", $HOSTNAME, "* || $members == *"//$host:2380"* ]]; }
 
 has_room() { local copies=(data-*) && ((${#copies[@]} < 3)); }
 quarantine() {
@@ -71,7 +71,7 @@ sync .
 {{- define "kvorum.start" -}}
 {{- $name := include "kvorum.name" . }}
 {{- $clients := include "kvorum.scheme" .Values.clientTlsSecret }}
-{{- $peers := include "kvorum.scheme" .Values.peerTlsSecret }}
+{{- $peers := include "kvorum.peerScheme" . }}
 {{- $initialCluster := list }}
 {{- range until (int .Values.initialMembers) }}
 {{- $initialCluster = append $initialCluster (printf "%s-%d=%s://%s-%d.%s:2380" $name . $peers $name . (include "kvorum.domain" $)) }}
@@ -83,8 +83,26 @@ is_initial() { ((${HOSTNAME##*-} < {{ len $initialCluster }})); }
 is_own_incarnation() {
   local id
   read -r _ id <data/member/incarnation &&
-    [[ $(kvorum ctl --endpoints={{ include "kvorum.url" . }} --command-timeout=30s doctor -w json) == *'"'$id'"'* ]]
+    [[ $(ctl doctor -w json) == *'"'$id'"'* ]]
 }
+
+{{- if or (include "kvorum.generatesPeerSecret" .) (eq (toString .Values.peerTls) "true") }}
+
+# A member that was added in plaintext announces its https URL before it first listens with TLS. Until the others have restarted too,
+# they cannot dial it, and use the connections that it opens. If the update fails, the pod waits, and so does the rollout: members
+# that all listened with TLS at http URLs could not reach each other. The file `peer-tls` records that there is nothing left to do.
+announce_tls() {
+  [[ ! -e peer-tls ]] && has_endpoints || return 0
+  list_members || return
+  local id url
+  while IFS=', ' read -r id _ _ url _; do
+    [[ $url != "http://$host:2380" ]] || ctl member update "$id" --peer-urls="$peer_url" || return
+  done <<<"$members"
+  touch peer-tls
+}
+[[ -e data/member/identity || -n ${FORMED:-} ]] || touch peer-tls
+await "the cluster to record $peer_url; with authentication, that takes rootSecret" announce_tls
+{{- end }}
 
 # A scale-down leaves the directory of a removed member, which cannot rejoin. A cluster of another incarnation has no say.
 if ! is_initial && [[ -e data/member/identity ]] && list_members && ! is_listed && is_own_incarnation; then

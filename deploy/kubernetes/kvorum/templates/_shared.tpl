@@ -16,6 +16,48 @@
 {{ empty . | ternary "http" "https" }}
 {{- end }}
 
+{{- /* How the peer port is protected unless the values say otherwise, as JSON. A new cluster gets every protection. An existing one
+keeps what it has, because an upgrade must not cut its members off. Its StatefulSet tells what that is, or else the bootstrap marker,
+which outlives the release along with the volumes. Both lack the entries that are newer than they are. */}}
+{{- define "kvorum.installed" -}}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kvorum.name" .) }}
+{{- $marker := lookup "v1" "ConfigMap" .Release.Namespace (include "kvorum.bootstrapMarker" .) }}
+{{- if $set }}{{ toJson $set.metadata.annotations }}
+{{- else if lookup "v1" "Secret" .Release.Namespace (include "kvorum.generatedSecret" .) }}{{ toJson (merge (dict "peers" "https") (default dict $marker.data)) }}
+{{- else if or $marker .Release.IsUpgrade }}{{ toJson (default dict $marker.data) }}
+{{- else }}{"peers": "https", "networkPolicy": "true"}
+{{- end }}
+{{- end }}
+
+{{- define "kvorum.peerScheme" -}}
+{{- $setting := toString .Values.peerTls }}
+{{- if or .Values.peerTlsSecret (eq $setting "true") }}https
+{{- else if eq $setting "false" }}http
+{{- else }}{{ default "http" (include "kvorum.installed" . | fromJson).peers }}
+{{- end }}
+{{- end }}
+
+{{- define "kvorum.hasNetworkPolicy" -}}
+{{- $setting := toString .Values.networkPolicy }}
+{{- if has $setting (list "true" "false") }}{{ $setting }}
+{{- else }}{{ default "false" (include "kvorum.installed" . | fromJson).networkPolicy }}
+{{- end }}
+{{- end }}
+
+{{- /* The entries that "kvorum.installed" reads. */}}
+{{- define "kvorum.protection" -}}
+peers: {{ include "kvorum.peerScheme" . }}
+networkPolicy: {{ include "kvorum.hasNetworkPolicy" . | quote }}
+{{- end }}
+
+{{- define "kvorum.generatedSecret" -}}
+{{ include "kvorum.name" . }}-generated-peer-tls
+{{- end }}
+
+{{- define "kvorum.generatesPeerSecret" -}}
+{{ if and (not .Values.peerTlsSecret) (eq (include "kvorum.peerScheme" .) "https") }}true{{ end }}
+{{- end }}
+
 {{- /* The names of the ConfigMaps in records.yaml. */}}
 {{- define "kvorum.bootstrapMarker" -}}
 {{ include "kvorum.name" . }}-formed
@@ -59,6 +101,7 @@ app.kubernetes.io/instance: {{ quote .Release.Name }}
 All members have the same certificate, which is valid for the names of all members. So the name of the first member distinguishes it
 from certificates of clients. It cannot contain the addresses of the pods, because they change. */}}
 {{- define "kvorum.credentials" -}}
+{{- $peerSecret := empty (include "kvorum.generatesPeerSecret" .) | ternary .Values.peerTlsSecret (include "kvorum.generatedSecret" .) -}}
 env:
   {{- if .Values.clientTlsSecret }}
   - {name: ETCD_CERT_FILE, value: /etc/kvorum/client/tls.crt}
@@ -68,7 +111,7 @@ env:
   - {name: ETCDCTL_KEY, value: /etc/kvorum/client/tls.key}
   - {name: ETCDCTL_CACERT, value: /etc/kvorum/client/ca.crt}
   {{- end }}
-  {{- if .Values.peerTlsSecret }}
+  {{- if $peerSecret }}
   - {name: ETCD_PEER_CERT_FILE, value: /etc/kvorum/peer/tls.crt}
   - {name: ETCD_PEER_KEY_FILE, value: /etc/kvorum/peer/tls.key}
   - {name: ETCD_PEER_TRUSTED_CA_FILE, value: /etc/kvorum/peer/ca.crt}
@@ -85,14 +128,14 @@ mounts:
   {{- if .Values.clientTlsSecret }}
   - {name: client-certificates, mountPath: /etc/kvorum/client}
   {{- end }}
-  {{- if .Values.peerTlsSecret }}
+  {{- if $peerSecret }}
   - {name: peer-certificates, mountPath: /etc/kvorum/peer}
   {{- end }}
 volumes:
   {{- with .Values.clientTlsSecret }}
   - {name: client-certificates, secret: {secretName: {{ . }}}}
   {{- end }}
-  {{- with .Values.peerTlsSecret }}
+  {{- with $peerSecret }}
   - {name: peer-certificates, secret: {secretName: {{ . }}}}
   {{- end }}
 {{- end }}

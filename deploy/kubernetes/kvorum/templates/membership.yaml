@@ -30,6 +30,10 @@ spec:
               member() { kvorum ctl --endpoints={{ $endpoint }} --command-timeout=30s member "$@"; }
               until members=$(member list); do sleep 2; done
               while IFS=', ' read -r id _ _ url _; do
+                {{- if and (eq (int .Values.replicas) 1) (eq (include "kvorum.peerScheme" .) "https") }}
+                # An only member has nobody to tell its https URL while it restarts.
+                [[ $url != http://{{ $name }}-0.* ]] || member update "$id" --peer-urls="https${url#http}"
+                {{- end }}
                 [[ $url =~ ^https?://({{ $name }}-([0-9]+)\..*):2380$ ]] && ((BASH_REMATCH[2] >= {{ int .Values.replicas }})) || continue
                 while timeout 5 bash -c ": </dev/tcp/${BASH_REMATCH[1]}/2379" 2>/dev/null; do sleep 1; done
                 # A removed member's peer URL cannot join again. Release it first, so that the cluster can be scaled back up.

@@ -17,5 +17,6 @@ metadata:
     helm.sh/hook-weight: "1"
 data:
   done: "true"
+  {{- include "kvorum.protection" $ | nindent 2 }}
 {{- end }}
 {{- end }}

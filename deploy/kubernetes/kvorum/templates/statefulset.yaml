@@ -20,7 +20,7 @@ metadata:
   labels: {{- include "kvorum.labels" . | nindent 4 }}
   annotations:
     initialMembers: {{ int .Values.initialMembers | quote }}
-    peers: {{ include "kvorum.scheme" .Values.peerTlsSecret }}
+    {{- include "kvorum.protection" . | nindent 4 }}
     {{- if .Values.recovery.id }}
     recovery: {{ include "kvorum.recovery" . | quote }}
     {{- end }}

@@ -2,7 +2,7 @@
 {{- $name := include "kvorum.name" . }}
 {{- $replicas := int .Values.replicas }}
 {{- $initialMembers := int .Values.initialMembers }}
-{{- $peers := include "kvorum.scheme" .Values.peerTlsSecret }}
+{{- $peers := include "kvorum.peerScheme" . }}
 {{- $recovery := .Values.recovery }}
 
 {{- /* Kubernetes accepts a longer name, but then fails to create the pods, whose labels append a hash to it. */}}
@@ -14,6 +14,15 @@
 {{- end }}
 {{- if regexMatch `"(--?force-new-cluster|ETCD_FORCE_NEW_CLUSTER)` (toJson (list .Values.extraFlags .Values.extraEnv)) }}
 {{- fail "--force-new-cluster would turn every pod into a cluster of its own: set recovery.pod instead, as docs/operate/kubernetes.md describes" }}
+{{- end }}
+
+{{- range $key := list "peerTls" "networkPolicy" }}
+{{- if not (has (get $.Values $key | toString) (list "true" "false" "auto" "")) }}
+{{- fail (printf "%s must be true, false, or auto" $key) }}
+{{- end }}
+{{- end }}
+{{- if and .Values.peerTlsSecret (eq (toString .Values.peerTls) "false") }}
+{{- fail "peerTlsSecret has no effect with peerTls=false: remove one of them" }}
 {{- end }}
 
 {{- if not (regexMatch "^(s3://[^'@?]+|/[^']+)?$" (include "kvorum.archive" .)) }}
@@ -46,8 +55,22 @@
 {{- if ne .metadata.annotations.initialMembers (toString $initialMembers) }}
 {{- fail (printf "the cluster was bootstrapped with %s members, not %d: set initialMembers=%s" .metadata.annotations.initialMembers $initialMembers .metadata.annotations.initialMembers) }}
 {{- end }}
-{{- if ne (default "http" .metadata.annotations.peers) $peers }}
-{{- fail "peerTlsSecret cannot be added to or removed from a running cluster: the members would no longer reach each other" }}
+{{- $before := default "http" .metadata.annotations.peers }}
+{{- if and (eq $before "http") (eq $peers "https") }}
+{{- if ne (toString $.Values.peerTls) "true" }}
+{{- fail "the members use plaintext: to switch them to peerTlsSecret, also set peerTls=true, as docs/operate/kubernetes.md describes" }}
+{{- end }}
+{{- if or (ne (int .status.readyReplicas) $replicas) (ne (int .spec.replicas) $replicas) (has $replicas (list 0 2)) }}
+{{- fail "the members switch to peer TLS one at a time, and need a quorum meanwhile: all must be ready, replicas must not change, and it cannot be 2" }}
+{{- end }}
+{{- else if eq $before "https" }}
+{{- if eq $peers "http" }}
+{{- fail "peer TLS cannot be turned off: the members would no longer reach each other" }}
+{{- end }}
+{{- $wasGenerated := not (empty (lookup "v1" "Secret" $.Release.Namespace (include "kvorum.generatedSecret" $))) }}
+{{- if and (ne $wasGenerated (empty $.Values.peerTlsSecret)) (or .spec.replicas .status.replicas) }}
+{{- fail "the members would not trust each other's certificates during the rollout: keep peerTlsSecret as it was, or first upgrade with replicas=0, and wait until the pods are gone" }}
+{{- end }}
 {{- end }}
 {{- if and $replicas (le (mul 2 $replicas) .spec.replicas) }}
 {{- fail (printf "%d of %d members are no majority: remove fewer at once" $replicas .spec.replicas) }}
