@@ -3,10 +3,9 @@ package io.kvorum.server.service.maintenance;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.grpc.Metadata;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
-import io.grpc.stub.MetadataUtils;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.SnapshotRequest;
 import io.kvorum.proto.etcd.SnapshotResponse;
@@ -18,11 +17,11 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -134,31 +133,26 @@ class SnapshotDownloadIT {
   /// The other client has waited for longer than the one that receives a heartbeat. It could be
   /// `grpcurl`, or the JSON gateway, whose JSON would lack the field `blob`.
   @Test
-  void waitingClients_backupNotStarted_onlyEtcdsClientReceivesAMessageWithoutBytes() {
+  void waitingClients_backupNotStarted_onlyAKnownOneReceivesAMessageWithoutBytes() {
     ByteString digest = download().getLast().getBlob();
     StalledClient one = new StalledClient();
     StalledClient two = new StalledClient();
     var _ = one.first.join();
     var _ = two.first.join();
     StalledClient other = new StalledClient();
-    Metadata headers = new Metadata();
-    headers.put(Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER), "3.7");
-    Iterator<SnapshotResponse> messages =
-        MaintenanceGrpc.newBlockingStub(fixture.channel())
-            .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
-            .withDeadlineAfter(Duration.ofSeconds(30))
-            .snapshot(SnapshotRequest.getDefaultInstance());
+    try (RpcClient client = RpcClient.builder(fixture.channel().authority()).build()) {
+      CompletableFuture<SnapshotResponse> first = new CompletableFuture<>();
+      var last = client.maintenance().withTimeout(Duration.ofMinutes(1)).snapshot(first::complete);
 
-    SnapshotResponse heartbeat = messages.next();
-    one.call.cancel("enough", null);
-    two.call.cancel("enough", null);
+      SnapshotResponse heartbeat = first.orTimeout(30, TimeUnit.SECONDS).join();
+      one.call.cancel("enough", null);
+      two.call.cancel("enough", null);
 
-    assertThat(other.first.join().getBlob()).isNotEmpty();
-    assertThat(heartbeat.getBlob()).isEmpty();
-    assertThat(heartbeat.getRemainingBytes()).isBetween(24L << 20, 25L << 20);
-    List<SnapshotResponse> rest = new ArrayList<>();
-    messages.forEachRemaining(rest::add);
-    assertThat(rest.getLast().getBlob()).isEqualTo(digest);
+      assertThat(other.first.join().getBlob()).isNotEmpty();
+      assertThat(heartbeat.getBlob()).isEmpty();
+      assertThat(heartbeat.getRemainingBytes()).isBetween(24L << 20, 25L << 20);
+      assertThat(last.join().getBlob()).isEqualTo(digest);
+    }
   }
 
   @Test
