@@ -51,7 +51,6 @@ func TestClusterFormsOnce(t *testing.T) {
 }
 
 func TestPointAppliesOnlyToArchives(t *testing.T) {
-	const bump = " --bump-revision=1000000000 --mark-compacted\n"
 	directory := writeVolume(t, volume{"data": "old"})
 	file := filepath.Join(directory, "data/member/identity")
 	for _, example := range []struct {
@@ -61,7 +60,7 @@ func TestPointAppliesOnlyToArchives(t *testing.T) {
 	}{
 		{"s3://bucket/*", values{}, ""},
 		{"s3://bucket", values{"point": "4710+2"}, " --to-revision=4710+2"},
-		{"s3://bucket", values{"point": 2000004710.0}, " --to-revision=2000004710"},
+		{"s3://bucket", values{"point": 3224109545500.0}, " --to-revision=3224109545500"},
 		{"s3://bucket", values{"point": "2026-03-01T14:05:00+01:00"}, " --to-time=2026-03-01T14:05:00+01:00"},
 		{directory, values{"point": "7", "incarnation": "blue-kvorum-1/00ab00ab00ab00ab.2-5e1f03bc"}, " --to-revision=7 --incarnation=blue-kvorum-1/00ab00ab00ab00ab.2-5e1f03bc"},
 		{directory, values{"incarnation": "00ab00ab00ab00ab~2"}, " --incarnation=00ab00ab00ab00ab~2"},
@@ -71,7 +70,7 @@ func TestPointAppliesOnlyToArchives(t *testing.T) {
 
 		said := run(t, container, "HOSTNAME=blue-kvorum-1")
 
-		if !strings.Contains(said, "restore "+example.source+" ") || !strings.Contains(said, "=blue-recovery-first"+example.flags+bump) {
+		if !strings.Contains(said, "restore "+example.source+" ") || !strings.Contains(said, "=blue-recovery-first"+example.flags+"\n") {
 			t.Errorf("%v: %s", example, said)
 		}
 	}

@@ -67,8 +67,8 @@ recovery:
   incarnation: ""
   # A secret whose entry `identity` is the private age key. Only the recovery container mounts it. Delete it after the recovery.
   identitySecret: ""
-  # Flags for `kvorum snapshot restore`. These make clients reload what they have cached.
-  flags: [--bump-revision=1000000000, --mark-compacted]
+  # Additional flags for `kvorum snapshot restore`.
+  flags: []
 
 # Secrets that enable client and peer TLS. They contain tls.crt, tls.key and ca.crt, as written by cert-manager. docs/operate/tls.md
 # lists the names that the certificates must cover. Without peerTlsSecret, the chart generates the peers' certificate.

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.S3Server;
@@ -239,8 +240,9 @@ class BucketArchiveIT {
             identity,
             "--data-dir",
             directory.resolve("again/default.etcd")));
-    try (ServerProcess again = ServerProcess.kvorum(directory.resolve("again"))) {
-      assertThat(readAll(KVGrpc.newBlockingStub(again.channel())).getHeader().getRevision())
+    try (ServerProcess again = ServerProcess.kvorum(directory.resolve("again"));
+        RpcClient client = RpcClient.of(again.endpoint())) {
+      assertThat(client.kv().get("key").join().getHeader().getRevision())
           .isGreaterThan(readAll(cluster.leader().kv()).getHeader().getRevision());
     }
   }
