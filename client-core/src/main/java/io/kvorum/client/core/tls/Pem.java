@@ -13,6 +13,7 @@ import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.Signature;
 import java.security.SignatureException;
+import java.security.cert.CRLException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509CRL;
@@ -22,27 +23,15 @@ import java.security.spec.InvalidKeySpecException;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.security.spec.X509EncodedKeySpec;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
-/// Parses PEM certificates and keys, as written by openssl, cfssl and cert-manager.
+/// Parses PEM certificates and keys, as written by openssl, cfssl and cert-manager. [PemBlock]
+/// splits a file into blocks. One file can serve several purposes, so each method takes those of
+/// its kind.
 public final class Pem {
-  /// Both markers start a line, so a block that is commented out does not match. Some editors begin
-  /// a file with a byte order mark, or end it without a newline, and a bundle is made by
-  /// concatenating such files.
-  private static final Pattern BLOCK =
-      Pattern.compile(
-          "(?:^|\\G)\uFEFF?-----BEGIN ([A-Z0-9 ]+)-----(.*?)^-----END \\1-----",
-          Pattern.DOTALL | Pattern.MULTILINE | Pattern.UNIX_LINES);
-
-  /// A `Name: value` line inside a block.
-  private static final Pattern HEADER = Pattern.compile("^[^:\\r\\n]*+:.*", Pattern.MULTILINE);
-
   private static final List<String> ALGORITHMS = List.of("RSA", "EC", "EdDSA", "RSASSA-PSS");
 
-  private static final String ENCRYPTED = "ENCRYPTED PRIVATE KEY";
+  private static final byte DER_SEQUENCE = 0x30;
 
   /// The tag of the curve in an `EC PRIVATE KEY`.
   private static final int CURVE_TAG = 0xa0;
@@ -70,31 +59,23 @@ public final class Pem {
     }
   }
 
-  private record Block(String type, String base64) {
-    /// Returns the decoded content, or an empty array, which every parser rejects, if the Base64 is
-    /// malformed.
-    byte[] content() {
-      try {
-        return Base64.getMimeDecoder().decode(base64);
-      } catch (IllegalArgumentException e) {
-        return new byte[0];
-      }
-    }
-  }
-
   /// Returns all certificates in a file, in order.
   ///
   /// @throws CertificateException if there are none or one is malformed
   public static List<X509Certificate> certificates(byte[] file) throws CertificateException {
     CertificateFactory factory = CertificateFactory.getInstance("X.509");
     List<X509Certificate> certificates = new ArrayList<>();
-    for (Block block : blocks(file)) {
-      if (block.type.endsWith("CERTIFICATE")) {
+    for (PemBlock block : PemBlock.parseAll(file)) {
+      if (block.label().endsWith("CERTIFICATE")) {
         ByteArrayInputStream content = new ByteArrayInputStream(block.content());
-        certificates.add((X509Certificate) factory.generateCertificate(content));
+        try {
+          certificates.add((X509Certificate) factory.generateCertificate(content));
+        } catch (CertificateException e) {
+          throw block.error("the certificate is malformed: " + e.getMessage());
+        }
         if (content.available() > 0) { // they might forbid trusting it
-          throw new CertificateException(
-              "a certificate is followed by extra data, such as OpenSSL's trust settings");
+          throw block.error(
+              "the certificate is followed by extra data, such as OpenSSL's trust settings");
         }
       }
     }
@@ -108,14 +89,57 @@ public final class Pem {
   ///
   /// @throws GeneralSecurityException if there are none or one is malformed
   public static List<X509CRL> revocationLists(byte[] file) throws GeneralSecurityException {
-    List<byte[]> encoded =
-        blocks(file).stream().filter(it -> it.type.endsWith("CRL")).map(Block::content).toList();
-    CertificateFactory factory = CertificateFactory.getInstance("X.509");
+    if (isDer(file)) {
+      try {
+        return List.of(decodeRevocationList(file));
+      } catch (CRLException e) {
+        throw new CRLException("line 1: the revocation list in DER is unusable: " + e.getMessage());
+      }
+    }
     List<X509CRL> lists = new ArrayList<>();
-    for (byte[] content : encoded.isEmpty() ? List.of(file) : encoded) {
-      lists.add((X509CRL) factory.generateCRL(new ByteArrayInputStream(content)));
+    for (PemBlock block : PemBlock.parseAll(file)) {
+      if (block.label().endsWith("CRL")) {
+        try {
+          lists.add(decodeRevocationList(block.content()));
+        } catch (CRLException e) {
+          throw block.error("the revocation list is malformed: " + e.getMessage());
+        }
+      }
+    }
+    if (lists.isEmpty()) {
+      throw new CRLException("the file contains no revocation list");
     }
     return lists;
+  }
+
+  /// Like [#certificates], for a CA bundle whose revocation lists nothing else would read.
+  public static List<X509Certificate> certificatesWithoutRevocations(byte[] file)
+      throws CertificateException {
+    for (PemBlock block : PemBlock.parseAll(file)) {
+      if (block.label().endsWith("CRL")) {
+        throw block.error(
+            "a revocation list has no effect in a CA bundle; move it to the CRL file");
+      }
+    }
+    return certificates(file);
+  }
+
+  /// A list in DER begins with two sequences. The first one's length takes one byte, or begins with
+  /// a byte that cannot follow `0` in UTF-8.
+  private static boolean isDer(byte[] file) {
+    return file.length > 2
+        && file[0] == DER_SEQUENCE
+        && ((file[1] & 0xc0) == 0x80 || file[2] == DER_SEQUENCE);
+  }
+
+  private static X509CRL decodeRevocationList(byte[] der)
+      throws CertificateException, CRLException {
+    ByteArrayInputStream content = new ByteArrayInputStream(der);
+    X509CRL list = (X509CRL) CertificateFactory.getInstance("X.509").generateCRL(content);
+    if (!new String(content.readAllBytes(), StandardCharsets.ISO_8859_1).isBlank()) {
+      throw new CRLException("it is followed by extra data; each list needs its own PEM block");
+    }
+    return list;
   }
 
   /// Returns the first private key in a file. Supports unencrypted `PRIVATE KEY`, `RSA PRIVATE KEY`
@@ -123,9 +147,12 @@ public final class Pem {
   ///
   /// @throws GeneralSecurityException if there is none or it is malformed
   public static PrivateKey privateKey(byte[] file) throws GeneralSecurityException {
-    for (Block block : blocks(file)) {
+    for (PemBlock block : PemBlock.parseAll(file)) {
+      if (block.isEncrypted()) {
+        throw new InvalidKeyException("the private key is encrypted, which is not supported");
+      }
       byte[] content = block.content();
-      switch (block.type) {
+      switch (block.label()) {
         case "PRIVATE KEY" -> {
           return decodePrivateKey(content);
         }
@@ -135,8 +162,6 @@ public final class Pem {
         case "EC PRIVATE KEY" -> {
           return decodePrivateKey(toPkcs8(Der.sequence(EC, readCurve(content)), content));
         }
-        case ENCRYPTED ->
-            throw new InvalidKeyException("the private key is encrypted, which is not supported");
         default -> {} // EC parameters or a certificate
       }
     }
@@ -171,8 +196,8 @@ public final class Pem {
   ///
   /// @throws GeneralSecurityException if there is none or it is malformed
   public static PublicKey publicKey(byte[] file) throws GeneralSecurityException {
-    for (Block block : blocks(file)) {
-      switch (block.type) {
+    for (PemBlock block : PemBlock.parseAll(file)) {
+      switch (block.label()) {
         case "PUBLIC KEY" -> {
           return decodePublicKey(block.content());
         }
@@ -197,17 +222,6 @@ public final class Pem {
       }
     }
     throw new InvalidKeyException("the public key is malformed or uses an unsupported algorithm");
-  }
-
-  private static List<Block> blocks(byte[] file) {
-    List<Block> blocks = new ArrayList<>();
-    Matcher matcher = BLOCK.matcher(new String(file, StandardCharsets.UTF_8));
-    while (matcher.find()) {
-      boolean isEncrypted = matcher.group(2).contains("Proc-Type: 4,ENCRYPTED");
-      String base64 = HEADER.matcher(matcher.group(2)).replaceAll("");
-      blocks.add(new Block(isEncrypted ? ENCRYPTED : matcher.group(1), base64));
-    }
-    return blocks;
   }
 
   private static PrivateKey decodePrivateKey(byte[] pkcs8) throws GeneralSecurityException {

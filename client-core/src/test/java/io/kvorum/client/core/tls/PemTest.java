@@ -109,7 +109,7 @@ class PemTest {
       try {
         assertThat(Pem.privateKey(corrupt)).isNotNull();
       } catch (GeneralSecurityException e) {
-        assertThat(e).hasMessageContaining("private key");
+        assertThat(e).hasMessageMatching("line \\d+: .*|.*private key.*");
       }
     }
   }

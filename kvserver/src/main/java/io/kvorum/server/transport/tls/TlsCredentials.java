@@ -132,7 +132,11 @@ final class TlsCredentials {
 
   private X509ExtendedTrustManager loadTrustedCas() throws GeneralSecurityException {
     if (config.selfSigned().isEmpty() && config.trust().caFile().isPresent()) {
-      List<X509Certificate> roots = parse(config.trust().caFile().get(), Pem::certificates);
+      Path caFile = config.trust().caFile().get();
+      boolean isCrlFileToo =
+          config.trust().crlFile().map(files::get).equals(Optional.ofNullable(files.get(caFile)));
+      List<X509Certificate> roots =
+          parse(caFile, isCrlFileToo ? Pem::certificates : Pem::certificatesWithoutRevocations);
       return new CertificateVerifier(() -> roots);
     }
     TrustManagerFactory factory =

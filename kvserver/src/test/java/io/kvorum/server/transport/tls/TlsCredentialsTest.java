@@ -66,15 +66,15 @@ class TlsCredentialsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "\uFEFF"})
-  void twoRevocationListsInOneFile_loaded_bothApply(String byteOrderMark) throws Exception {
+  @ValueSource(strings = {"", "\uFEFF", "  "})
+  void twoRevocationListsInOneFile_loaded_bothApply(String prefix) throws Exception {
     TestCa ca = new TestCa(directory);
     List<X509Bundle> revoked = List.of(ca.issueInMemory("a"), ca.issueInMemory("b"));
     Path file = directory.resolve("revoked.crl");
     StringBuilder text = new StringBuilder();
     for (X509Bundle client : revoked) {
       ca.revoke(file, client);
-      text.append(byteOrderMark)
+      text.append(prefix)
           .append("-----BEGIN X509 CRL-----\n")
           .append(Base64.getMimeEncoder().encodeToString(Files.readAllBytes(file)))
           .append("\n-----END X509 CRL-----\n");
@@ -110,7 +110,37 @@ class TlsCredentialsTest {
 
     assertThatThrownBy(() -> Tls.start(Tls.EndpointType.CLIENT, config).close())
         .cause()
-        .hasMessage(ca.certificate() + ": the file contains no certificate");
+        .hasMessageStartingWith(ca.certificate() + ": line 1: the text is not valid UTF-8");
+  }
+
+  @Test
+  void revocationListInTheCaFile_loaded_isRefusedUnlessThatIsTheCrlFileToo() throws Exception {
+    TestCa ca = new TestCa(directory);
+    X509Bundle client = ca.issueInMemory("a");
+    TlsConfig usual = ca.tlsConfig(ca.issue("server"), false);
+    Path list = directory.resolve("revoked.crl");
+    ca.revoke(list, client);
+    Path file = ca.certificate();
+    String base64 = Base64.getMimeEncoder().encodeToString(Files.readAllBytes(list));
+    Files.writeString(
+        file,
+        "-----BEGIN X509 CRL-----\n%s\n-----END X509 CRL-----\n%s"
+            .formatted(base64, Files.readString(file)));
+    var both =
+        new TlsConfig(
+            usual.serverCertificate(),
+            Optional.empty(),
+            Optional.empty(),
+            new TlsConfig.Trust(
+                Optional.of(file), true, Optional.of(file), List.of(), List.of(), false),
+            usual.protocols());
+
+    assertThatThrownBy(() -> TlsCredentials.of(TlsCredentials.read(usual), usual, List.of("h2")))
+        .hasMessageStartingWith(file + ": line 1: a revocation list has no effect");
+    TlsCredentials credentials = TlsCredentials.of(TlsCredentials.read(both), both, List.of("h2"));
+    assertThatThrownBy(
+            () -> credentials.trustManager().checkClientTrusted(client.getCertificatePath(), "EC"))
+        .hasMessageContaining("revoked");
   }
 
   private void start(Algorithm key, String suite, String... versions) throws Exception {
