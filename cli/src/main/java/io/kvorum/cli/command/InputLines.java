@@ -3,6 +3,7 @@ package io.kvorum.cli.command;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
 import com.google.protobuf.TextFormat.InvalidEscapeSequenceException;
+import io.kvorum.client.core.Utf8;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
@@ -10,7 +11,8 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Reads and tokenizes the lines that `txn` and `watch --interactive` accept on stdin.
+/// Reads and tokenizes the lines that commands accept on stdin. Bytes that are not UTF-8 must be
+/// written as escape sequences.
 public final class InputLines {
   /// Matches a double-quoted string, which may contain escape sequences.
   public static final String QUOTED = "\"(?:[^\"\\\\]++|\\\\.)*+\"";
@@ -26,18 +28,37 @@ public final class InputLines {
   /// @throws CommandException on EOF, so that truncated input is never executed
   public static String read(InputStream in) throws IOException {
     ByteString.Output line = ByteString.newOutput();
+    if (!copyLine(in, line)) {
+      throw CommandException.invalidInput("unexpected end of input");
+    }
+    return decode(line).strip();
+  }
+
+  /// Reads a line as it is, without its line ending, which is optional.
+  public static String readVerbatim(InputStream in) throws IOException {
+    ByteString.Output line = ByteString.newOutput();
+    var _ = copyLine(in, line);
+    return decode(line).lines().findFirst().orElse("");
+  }
+
+  /// Returns false if the input ends before the line does.
+  private static boolean copyLine(InputStream in, ByteString.Output line) throws IOException {
     for (int next = in.read(); next != '\n'; next = in.read()) {
       if (next < 0) {
-        throw CommandException.invalidInput("unexpected end of input");
+        return false;
       }
       line.write(next);
     }
-    return withoutByteOrderMark(SurrogateEscape.decode(line.toByteString())).strip();
+    return true;
   }
 
-  /// Removes the invisible character with which some editors begin a file.
-  public static String withoutByteOrderMark(String line) {
-    return line.startsWith("\uFEFF") ? line.substring(1) : line;
+  private static String decode(ByteString.Output line) {
+    try {
+      return Utf8.decode(line.toByteString().toByteArray());
+    } catch (Utf8.MalformedTextException _) {
+      throw CommandException.invalidInput(
+          "the text on stdin is not valid UTF-8; convert it to that encoding");
+    }
   }
 
   /// Splits a line at whitespace outside of single or double quotes.

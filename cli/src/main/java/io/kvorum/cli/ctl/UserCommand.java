@@ -1,7 +1,6 @@
 package io.kvorum.cli.ctl;
 
 import static io.kvorum.cli.command.Rpcs.await;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
 import io.kvorum.cli.command.CommandContext;
@@ -11,11 +10,8 @@ import io.kvorum.cli.command.ExitCode;
 import io.kvorum.cli.command.InputLines;
 import io.kvorum.client.core.AuthClient;
 import io.kvorum.proto.etcd.AuthUserGetResponse;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
-import java.nio.charset.CharacterCodingException;
-import java.util.Objects;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -110,6 +106,9 @@ record UserCommand(CommandContext context) {
 
   /// Reads a new password from the terminal or from stdin.
   static final class PasswordInput {
+    /// It is invisible in a file, so nobody would type it when logging in.
+    private static final Pattern SURROUNDING_SPACE = Pattern.compile("^[\\h\\v]|[\\h\\v]$");
+
     @Option(
         names = "--interactive",
         fallbackValue = "true",
@@ -128,12 +127,13 @@ record UserCommand(CommandContext context) {
     }
 
     private static String readLine(CommandContext context) {
-      var stdin =
-          new BufferedReader(new InputStreamReader(context.host().in(), UTF_8.newDecoder()));
       try {
-        return InputLines.withoutByteOrderMark(Objects.requireNonNullElse(stdin.readLine(), ""));
-      } catch (CharacterCodingException _) {
-        throw CommandException.invalidInput("the password on stdin is not UTF-8");
+        String password = InputLines.readVerbatim(context.host().in());
+        if (SURROUNDING_SPACE.matcher(password).find()) {
+          throw CommandException.invalidInput(
+              "the password on stdin begins or ends with white space; remove it");
+        }
+        return password;
       } catch (IOException e) {
         throw new CommandException(e);
       }

@@ -150,11 +150,28 @@ class CtlArgumentsTest {
   @ParameterizedTest
   @ValueSource(strings = {"", "\n", "\r\n", "\nsecond line\n"})
   void passwordWithSpaces_onStdin_isTheWholeLine(String ending) {
-    ctl.withStdin(" correct horse battery " + ending).run("user add ann --interactive=false");
+    ctl.withStdin("correct horse battery" + ending).run("user add ann --interactive=false");
 
     assertThat(ctl.server.requests(AuthUserAddRequest.class))
         .map(AuthUserAddRequest::getPassword)
-        .containsExactly(" correct horse battery ");
+        .containsExactly("correct horse battery");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"secret \n", " secret\n", "secret\t\r\n", "secret\u00a0", "\uFEFF secret"})
+  void passwordWithWhiteSpaceAroundIt_onStdin_isRefused(String file) {
+    assertThat(ctl.withStdin(file).run("user add ann --interactive=false").stderr())
+        .contains("begins or ends with white space")
+        .doesNotContain("secret");
+    assertThat(ctl.server.requests(AuthUserAddRequest.class)).isEmpty();
+  }
+
+  @Test
+  void passwordFileInUtf16WithoutAByteOrderMark_onStdin_isRefused() {
+    assertThat(ctl.withStdin("p\0w\0\n\0").run("user add ann --interactive=false").stderr())
+        .contains("not valid UTF-8");
+    assertThat(ctl.server.requests(AuthUserAddRequest.class)).isEmpty();
   }
 
   @Test

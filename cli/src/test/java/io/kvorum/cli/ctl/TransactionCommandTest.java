@@ -70,15 +70,12 @@ class TransactionCommandTest {
   }
 
   @Test
-  void rawBinaryKey_onStdin_isSentUnchanged() {
+  void keyInAnotherEncoding_onStdin_isRefused() {
     ByteString input =
         copyFromUtf8("\ndel ").concat(ByteString.fromHex("ffc3a4")).concat(copyFromUtf8("\n\n\n"));
 
-    ctl.withStdin(input)
-        .assertSends(
-            "txn",
-            TxnRequest.newBuilder(),
-            "success { request_delete_range { key: '\\xff\\xc3\\xa4' } }");
+    assertThat(ctl.withStdin(input).run("txn").stderr()).contains("not valid UTF-8");
+    assertThat(ctl.server.requests(TxnRequest.class)).isEmpty();
   }
 
   @ParameterizedTest
