@@ -8,9 +8,9 @@ import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaReaderFactory;
 import com.exceptionfactory.jagged.x25519.X25519RecipientStanzaWriterFactory;
 import io.kvorum.archive.Decryption;
 import io.kvorum.archive.Encryption;
+import io.kvorum.client.core.Utf8;
 import java.io.IOException;
 import java.nio.channels.Channels;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -70,13 +70,17 @@ public final class AgeKeys {
 
   private static List<RecipientStanzaReader> read(Path identityFile) throws IOException {
     List<RecipientStanzaReader> identities = new ArrayList<>();
-    List<String> lines =
-        new String(Files.readAllBytes(identityFile), StandardCharsets.UTF_8).lines().toList();
+    List<String> lines;
+    try {
+      lines = Utf8.lines(Files.readAllBytes(identityFile));
+    } catch (Utf8.MalformedTextException e) {
+      throw new IOException(identityFile + ": " + e.getMessage(), e);
+    }
     for (int i = 0; i < lines.size(); i++) {
-      String line = lines.get(i).replace("\uFEFF", ""); // a byte order mark
-      if (!line.isBlank() && !line.startsWith("#")) {
+      String line = lines.get(i).strip();
+      if (!line.isEmpty() && !line.startsWith("#")) {
         try {
-          identities.add(X25519RecipientStanzaReaderFactory.newRecipientStanzaReader(line.strip()));
+          identities.add(X25519RecipientStanzaReaderFactory.newRecipientStanzaReader(line));
         } catch (GeneralSecurityException | IllegalArgumentException unused) {
           throw new IOException(identityFile + ": line " + (i + 1) + " is not a private age key");
         }

@@ -1,5 +1,6 @@
 package io.kvorum.archive.provider;
 
+import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -23,6 +24,14 @@ class AgeKeysTest {
     Path file = Files.writeString(directory.resolve("key.txt"), start + new String(key, UTF_8));
 
     assertThatCode(() -> AgeKeys.decryptWith(List.of(file))).doesNotThrowAnyException();
+  }
+
+  @Test
+  void identityFileInUtf16_read_namesTheEncoding() throws Exception {
+    Path file = Files.writeString(directory.resolve("key.txt"), "# a comment\n", UTF_16);
+
+    assertThatThrownBy(() -> AgeKeys.decryptWith(List.of(file)))
+        .hasMessageStartingWith(file + ": line 1: the text is not valid UTF-8");
   }
 
   @Test
