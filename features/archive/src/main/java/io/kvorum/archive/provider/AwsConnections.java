@@ -48,11 +48,13 @@ final class AwsConnections implements UrlConnectionFactory {
   private final ProxyVariables proxies;
   private final boolean hasOtherSts;
   private final Duration timeout;
-  private final SSLSocketFactory sockets; // shared, because it is part of the connection pool's key
-  private final Authenticator proxyLogin = new ProxyAuthenticator(); // likewise
+  private final List<Path> bundles;
 
-  private AwsConnections(Map<String, String> environment, Duration timeout)
-      throws IOException, GeneralSecurityException {
+  // These two are shared, because they are part of the connection pool's key.
+  private final Authenticator proxyLogin = new ProxyAuthenticator();
+  private @Nullable SSLSocketFactory sockets;
+
+  private AwsConnections(Map<String, String> environment, Duration timeout) {
     this.proxies = new ProxyVariables(environment);
     this.hasOtherSts =
         Stream.of("AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL")
@@ -61,13 +63,22 @@ final class AwsConnections implements UrlConnectionFactory {
             .limit(1)
             .anyMatch(url -> !url.contains("//" + AMAZON_STS));
     this.timeout = timeout;
-    this.sockets = trusting(bundles(environment, SYSTEM_BUNDLES));
+    this.bundles = bundles(environment, SYSTEM_BUNDLES);
   }
 
   /// @param timeout for connecting, and for each read
   static SdkHttpClient newHttpClient(Map<String, String> environment, Duration timeout) {
+    return UrlConnectionHttpClient.create(new AwsConnections(environment, timeout));
+  }
+
+  /// Loads the CAs for the first connection that needs them. A host can name a bundle for all of
+  /// its programs, and a bucket without TLS must not depend on that file.
+  private synchronized SSLSocketFactory sockets() {
     try {
-      return UrlConnectionHttpClient.create(new AwsConnections(environment, timeout));
+      if (sockets == null) {
+        sockets = trusting(bundles);
+      }
+      return sockets;
     } catch (IOException | GeneralSecurityException e) {
       throw new IllegalArgumentException("cannot load the trusted CAs", e);
     }
@@ -123,7 +134,7 @@ final class AwsConnections implements UrlConnectionFactory {
     connection.setConnectTimeout((int) timeout.toMillis());
     connection.setReadTimeout((int) (endsUpload(uri) ? S3Store.CALL_TIMEOUT : timeout).toMillis());
     if (connection instanceof HttpsURLConnection https) {
-      https.setSSLSocketFactory(sockets);
+      https.setSSLSocketFactory(sockets());
       https.setAuthenticator(proxyLogin); // a header would go through the tunnel, to the server
     } else {
       // The JDK cannot send a streamed body again after the proxy has asked for a password.

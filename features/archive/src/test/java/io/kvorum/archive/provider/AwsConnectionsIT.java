@@ -94,6 +94,15 @@ class AwsConnectionsIT {
   }
 
   @Test
+  void missingBundle_withAnHttpBucket_isNotNeeded() throws IOException {
+    try (MockS3 plaintext = new MockS3()) {
+      plaintext.environment.put("SSL_CERT_FILE", "/no/such.pem");
+
+      assertThat(plaintext.newStore().list("", "", 1)).isEmpty();
+    }
+  }
+
+  @Test
   void httpProxy_doesNotCaptureHttps() throws IOException {
     s3.environment.put("AWS_CA_BUNDLE", bundle);
     s3.environment.put("HTTP_PROXY", "http://127.0.0.1:" + s3.port()); // which is no proxy
