@@ -2,7 +2,6 @@ package io.kvorum.cli.config;
 
 import static io.kvorum.server.config.ClusteringSettings.ADVERTISE_CLIENT_URLS;
 import static io.kvorum.server.config.SecuritySettings.SELF_SIGNED_CERT_VALIDITY;
-import static java.util.Map.entry;
 import static java.util.stream.Collectors.joining;
 
 import io.kvorum.cli.config.YamlReader.Mapping;
@@ -10,6 +9,7 @@ import io.kvorum.cli.config.YamlReader.Node;
 import io.kvorum.cli.config.YamlReader.Scalar;
 import io.kvorum.cli.config.YamlReader.Sequence;
 import io.kvorum.common.ErrorMessages;
+import io.kvorum.server.config.GeneralSettings;
 import io.kvorum.server.config.GoDuration;
 import io.kvorum.server.config.Setting;
 import io.kvorum.server.config.SettingValues;
@@ -26,13 +26,13 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.TreeMap;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
-/// Reads an etcd configuration file in YAML or JSON. A known setting either takes effect or fails
-/// startup, even where etcd would ignore it because it is misplaced or misspelled (decision 33).
-/// Any other key is ignored with a warning.
+/// Reads an etcd configuration file in YAML or JSON. An entry that takes no effect logs a warning,
+/// and becomes a [Doubt] if it resembles a setting. That covers entries that are misspelled,
+/// misplaced, overridden by an equal key, or in a later document.
 ///
 /// Keys are case-insensitive, and [FileKeys] says where each belongs. etcd's durations are integer
 /// nanoseconds, and Kvorum's own are written as in the flags.
@@ -46,25 +46,45 @@ final class ConfigFile {
   private static final Set<String> DEFAULT_IF_EMPTY =
       Set.of("cors", "host-whitelist", "initial-cluster-state");
 
+  /// Why an entry takes no effect.
+  private enum Reason {
+    UNKNOWN("unknown or obsolete key"),
+    REPEATED("overridden by another entry"),
+    LATER_DOCUMENT("not in the first document");
+
+    private final String description;
+
+    Reason(String description) {
+      this.description = description;
+    }
+  }
+
   private final YamlReader reader;
   private final List<Notice> notices;
   private final SettingValues values = new SettingValues(ProgramSettings.TABLE);
-  private final List<String> obsoleteCaFiles = new ArrayList<>();
+  private final List<Doubt> doubts;
+
+  /// The entry that has set each setting. Keys that differ in case set the same one.
+  private final Map<String, Node> applied = new TreeMap<>();
+
   private int valueCount;
 
-  private ConfigFile(YamlReader reader, List<Notice> notices) {
+  private ConfigFile(YamlReader reader, List<Doubt> doubts, List<Notice> notices) {
     this.reader = reader;
+    this.doubts = doubts;
     this.notices = notices;
   }
 
-  /// @param notices collects a warning for everything that is ignored
-  static SettingValues read(Path path, List<Notice> notices) throws InvalidFlagException {
+  /// @param doubts collects what the ignored entries may mean
+  /// @param notices collects a warning for each of them
+  static SettingValues read(Path path, List<Doubt> doubts, List<Notice> notices)
+      throws InvalidFlagException {
     try (InputStream input = Files.newInputStream(path)) {
       byte[] yaml = input.readNBytes(MAX_BYTES + 1);
       if (yaml.length > MAX_BYTES) {
         throw loadError(path, "file is larger than 1 MiB");
       }
-      return new ConfigFile(new YamlReader(yaml), notices).read();
+      return new ConfigFile(new YamlReader(yaml), doubts, notices).read();
     } catch (MarkedYamlEngineException e) {
       // The message quotes the file, which can have passwords.
       String line = e.getProblemMark().map(it -> "line " + (it.getLine() + 1) + ": ").orElse("");
@@ -82,21 +102,16 @@ final class ConfigFile {
     } else if (!isNull(root)) {
       throw new YamlEngineException("the top-level element must be a mapping");
     }
-    for (Map.Entry<String, Mapping> replaced : reader.replacedMappings()) {
-      refuseSettingsIn(
-          replaced.getKey() + ".",
-          replaced.getValue(),
-          _ -> "is lost, because " + replaced.getKey() + " appears twice; merge the two");
+    for (Node document : documents.stream().skip(1).filter(it -> !isBlank(it)).toList()) {
+      ignoreAll("", "", document, Reason.LATER_DOCUMENT);
     }
-    List<Node> others = documents.stream().skip(1).filter(it -> !isBlank(it)).toList();
-    for (Node document : others) {
-      refuseSettingsIn("", document, _ -> "is not in the first document; remove the --- before it");
-    }
-    if (!others.isEmpty()) {
-      notices.add(Notice.warn("ignoring all but the first document in the configuration file"));
-    }
-    for (String path : obsoleteCaFiles) {
-      ObsoleteCaFile.check(path, path.startsWith("peer"), values);
+    if (isBlank(root)) { // it may have been cut short, and stands for any content
+      doubts.add(
+          new Doubt(
+              "the missing content of the empty configuration file",
+              GeneralSettings.DATA_DIR,
+              Optional.empty(),
+              "restore its content, or set data-dir in it"));
     }
     // Unlike on the command line, these have defaults whatever else is set.
     if (!values.isSet(ADVERTISE_CLIENT_URLS)) {
@@ -117,12 +132,15 @@ final class ConfigFile {
   }
 
   private void addAll(String prefix, Mapping mapping) throws InvalidFlagException {
-    count(mapping.entries().size());
+    count(mapping.entries().size() + mapping.replaced().size());
+    for (Map.Entry<String, Node> entry : mapping.replaced()) {
+      ignore(prefix, prefix, entry.getKey(), entry.getValue(), Reason.REPEATED);
+    }
     for (Map.Entry<String, Node> entry : mapping.entries().entrySet()) {
       // Go's case folding equates the long s with `s`. A dot in a key does not denote nesting.
       String key = entry.getKey().toLowerCase(Locale.ROOT).replace('\u017f', 's');
       if (key.contains(".")) {
-        ignoreUnknown(prefix, key, entry.getValue());
+        ignore(prefix, prefix, key, entry.getValue(), Reason.UNKNOWN);
       } else if (!isNull(entry.getValue())) {
         add(prefix, key, entry.getValue());
       }
@@ -132,74 +150,98 @@ final class ConfigFile {
   private void add(String prefix, String key, Node value) throws InvalidFlagException {
     String path = prefix + key;
     Optional<Setting<?>> setting = FileKeys.settingAt(path);
-    Optional<String> reasonToIgnore = FileKeys.reasonToIgnore(path);
-    if ((key.equals("ca-file") || key.equals("peer-ca-file")) && !isBlank(value)) {
-      obsoleteCaFiles.add(path);
-    }
     if (FileKeys.isSection(path)) {
       if (!(value instanceof Mapping mapping)) {
         throw invalid(path, "must be a mapping");
       }
       addAll(path + ".", mapping);
     } else if (setting.isPresent()) {
-      set(path, setting.get(), value);
-    } else if (FileKeys.isUnsupported(path)) {
-      if (!isEmpty(value)) {
-        throw invalid(path, "is not supported");
+      Node previous = applied.put(setting.get().name(), value);
+      if (previous != null) {
+        ignore(prefix, prefix, key, previous, Reason.REPEATED);
       }
-    } else if (reasonToIgnore.isPresent()) {
-      refuseSettingsIn(path + ".", value, ConfigFile::describeMistake);
-      warnIgnored(path, reasonToIgnore.get());
-    } else {
-      ignoreUnknown(prefix, key, value);
+      set(values, path, setting.get(), value);
+    } else if (!FileKeys.isUnsupported(path)) {
+      ignore(prefix, prefix, key, value, Reason.UNKNOWN);
+    } else if (!isEmpty(value)) {
+      throw invalid(path, "is not supported");
     }
   }
 
-  private void ignoreUnknown(String prefix, String key, Node value) throws InvalidFlagException {
-    refuseSetting(prefix, key, value, ConfigFile::describeMistake);
-    warnIgnored(prefix + key, "unknown key");
-  }
-
-  /// Fails if an entry that takes no effect is a known setting with a value, or contains one.
+  /// Reports an entry that takes no effect, and the entries within it.
   ///
-  /// @param problem words the error, given the paths that the key can mean
-  private void refuseSetting(
-      String prefix, String key, Node value, Function<List<String>, String> problem)
+  /// @param prefix the keys that lead to the entry, as they are written
+  /// @param section the prefix that they probably mean
+  private void ignore(String prefix, String section, String key, Node value, Reason reason)
       throws InvalidFlagException {
+    String path = abbreviate(prefix + key);
+    List<String> meant = FileKeys.findMeant(section, key);
+    boolean isOutermost = prefix.isEmpty() || FileKeys.isSection(prefix.replaceFirst(".$", ""));
+    if (isOutermost || !meant.isEmpty()) {
+      notices.add(
+          Notice.warn(
+              "ignoring key in the configuration file",
+              Notice.field("key", path),
+              Notice.field("reason", reason.description)));
+    }
     if (isBlank(value)) {
       return;
     }
-    List<String> meant =
-        FileKeys.reasonToIgnore(key).isPresent() ? List.of() : FileKeys.findMeant(key);
-    if (!meant.isEmpty()) {
-      throw invalid(prefix + key, problem.apply(meant));
+    String subject = path + " in the configuration file";
+    Doubt.ofFormerName(FileKeys.flagNameOf(section, key), subject).ifPresent(doubts::add);
+    for (String other : meant) {
+      FileKeys.settingAt(other)
+          .map(flag -> new Doubt(subject, flag, tryValue(flag, value), remedy(reason, meant)))
+          .ifPresent(doubts::add);
     }
-    refuseSettingsIn(prefix + abbreviate(key) + ".", value, problem);
+    Optional<String> meantSection = meant.stream().filter(FileKeys::isSection).findFirst();
+    // Under another key, a value with an alias is a template, which takes effect elsewhere.
+    if (meantSection.isPresent() || !reader.isAliased(value)) {
+      ignoreAll(path + ".", meantSection.map(it -> it + ".").orElse(section), value, reason);
+    }
   }
 
-  private void refuseSettingsIn(String prefix, Node node, Function<List<String>, String> problem)
+  private void ignoreAll(String prefix, String section, Node node, Reason reason)
       throws InvalidFlagException {
-    if (reader.isAliased(node)) {
-      return; // a template, which takes effect where its alias is
-    }
     switch (node) {
       case Scalar _ -> {}
       case Sequence(var items) -> {
         count(items.size());
         for (Node item : items) {
-          refuseSettingsIn(prefix, item, problem);
+          if (!reader.isAliased(item)) {
+            ignoreAll(prefix, section, item, reason);
+          }
         }
       }
-      case Mapping(var entries) -> {
+      case Mapping(var entries, var _) -> {
         count(entries.size());
         for (Map.Entry<String, Node> entry : entries.entrySet()) {
-          refuseSetting(prefix, entry.getKey(), entry.getValue(), problem);
+          ignore(prefix, section, entry.getKey(), entry.getValue(), reason);
         }
       }
     }
   }
 
-  private static String describeMistake(List<String> meant) {
+  /// Returns `value` as it would be written for `flag`, unless it is invalid.
+  private Optional<String> tryValue(Setting<?> flag, Node value) {
+    try {
+      SettingValues scratch = new SettingValues(ProgramSettings.TABLE);
+      set(scratch, flag.name(), flag, value);
+      return scratch.text(flag);
+    } catch (InvalidFlagException _) {
+      return Optional.empty();
+    }
+  }
+
+  private static String remedy(Reason reason, List<String> meant) {
+    return switch (reason) {
+      case UNKNOWN -> describePlaces(meant);
+      case REPEATED -> "write each key and each section only once";
+      case LATER_DOCUMENT -> "only the first document counts, so remove the --- before it";
+    };
+  }
+
+  private static String describePlaces(List<String> meant) {
     return meant.stream()
         .map(path -> {
           int dot = path.lastIndexOf('.');
@@ -207,22 +249,15 @@ final class ConfigFile {
               ? path + " at the top level"
               : path.substring(dot + 1) + " under " + path.substring(0, dot);
         })
-        .collect(joining(", or ", "is misplaced or misspelled; write ", ""));
+        .collect(joining(", or ", "write ", ""));
   }
 
   private static String abbreviate(String key) {
     return key.substring(0, Math.min(key.length(), 200));
   }
 
-  private void warnIgnored(String path, String reason) {
-    notices.add(
-        Notice.warn(
-            "ignoring key in the configuration file",
-            Notice.field("key", abbreviate(path)),
-            Notice.field("reason", reason)));
-  }
-
-  private void set(String path, Setting<?> flag, Node value) throws InvalidFlagException {
+  private void set(SettingValues target, String path, Setting<?> flag, Node value)
+      throws InvalidFlagException {
     List<String> items = value instanceof Sequence sequence ? toStrings(path, sequence) : List.of();
     String text =
         switch (value) {
@@ -232,7 +267,7 @@ final class ConfigFile {
         };
     if (text.isEmpty()
         && (flag.syntax() == Setting.Syntax.URLS || DEFAULT_IF_EMPTY.contains(flag.name()))) {
-      values.unset(flag);
+      target.unset(flag);
       return;
     }
     Optional<String> error = flag.checkSyntax(text);
@@ -240,9 +275,9 @@ final class ConfigFile {
       throw invalid(path, error.get());
     }
     if (value instanceof Sequence) {
-      values.set(flag.name(), items);
+      target.set(flag.name(), items);
     } else {
-      values.set(flag.name(), text);
+      target.set(flag.name(), text);
     }
   }
 
@@ -311,7 +346,7 @@ final class ConfigFile {
     return switch (node) {
       case Scalar scalar -> scalar.text().isEmpty();
       case Sequence(var items) -> items.isEmpty();
-      case Mapping(var entries) -> entries.isEmpty();
+      case Mapping(var entries, var _) -> entries.isEmpty();
     };
   }
 

@@ -2,6 +2,7 @@ package io.kvorum.cli.config;
 
 import io.kvorum.server.config.Setting;
 import io.kvorum.server.config.Settings;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -10,17 +11,21 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.function.Predicate;
 
 /// Reads the environment: `ETCD_*` variables for etcd's flags, and `KVORUM_*` variables for
-/// Kvorum's own. Empty variables are treated as unset. A misspelled one fails startup. Other
-/// unrecognized ones only produce a warning, because deployments often set variables with these
-/// prefixes, and Kubernetes adds some for a service named `etcd`.
+/// Kvorum's own. Empty variables are treated as unset. Unrecognized ones are common, because
+/// deployments set their own with these prefixes, and Kubernetes adds some for a service named
+/// `etcd`. They log a warning, and those that resemble a flag become a [Doubt].
 public final class Environment {
   private static final String ETCD_PREFIX = "ETCD_";
   private static final String KVORUM_PREFIX = "KVORUM_";
+
+  /// Some shells drop a variable whose name has a stray character, such as a byte order mark. The
+  /// launcher passes those on in this one, as lines of `NAME=value`.
+  private static final String DROPPED = "KVORUM_DROPPED_VARIABLES";
+
   private static final Set<String> LAUNCHER_VARIABLES =
-      Set.of("KVORUM_HOME", "KVORUM_JAVA_HOME", "KVORUM_JAVA_OPTS", "KVORUM_COMMIT");
+      Set.of("KVORUM_HOME", "KVORUM_JAVA_HOME", "KVORUM_JAVA_OPTS", "KVORUM_COMMIT", DROPPED);
 
   private Environment() {}
 
@@ -43,7 +48,7 @@ public final class Environment {
     return !Settings.isRemovedFromEtcd(flag) && !flag.name().equals("version");
   }
 
-  private static Map<String, Setting<?>> flagsByVariable() {
+  static Map<String, Setting<?>> flagsByVariable() {
     Map<String, Setting<?>> flags = new LinkedHashMap<>();
     for (Setting<?> flag : ProgramSettings.TABLE.all()) {
       if (hasVariable(flag)) {
@@ -58,12 +63,11 @@ public final class Environment {
   static NavigableMap<String, String> read(
       Map<String, String> variables, Map<String, String> commandLineValues, List<Notice> notices)
       throws InvalidFlagException {
-    NavigableMap<String, String> remaining = new TreeMap<>(variables);
     NavigableMap<String, String> values = new TreeMap<>();
     for (Map.Entry<String, Setting<?>> entry : flagsByVariable().entrySet()) {
       String variable = entry.getKey();
       Setting<?> flag = entry.getValue();
-      String value = remaining.remove(variable);
+      String value = variables.get(variable);
       if (value == null || value.isEmpty()) {
         continue;
       }
@@ -81,50 +85,52 @@ public final class Environment {
               Notice.field("variable-name", variable),
               Notice.field("variable-value", flag.isSecret() ? "***" : value)));
     }
-    remaining.keySet().removeAll(LAUNCHER_VARIABLES);
-    refuseMisspelled(
-        remaining,
-        flag -> values.containsKey(flag.name()) || commandLineValues.containsKey(flag.name()));
-    remaining.keySet().stream()
-        .filter(name -> name.startsWith(ETCD_PREFIX) || name.startsWith(KVORUM_PREFIX))
-        .forEach(name -> notices.add(unrecognizedVariableWarning(name)));
     return values;
   }
 
-  /// Fails if a variable is misspelled, unless its flag is `harmless` to lose.
-  static void checkSpelling(Map<String, String> variables, Predicate<Setting<?>> harmless)
-      throws InvalidFlagException {
+  /// Reports the variables that set no flag.
+  static List<Doubt> findUnrecognized(Map<String, String> variables, List<Notice> notices) {
     Map<String, String> unknown = new TreeMap<>(variables);
+    variables
+        .getOrDefault(DROPPED, "")
+        .lines()
+        .map(line -> line.split("=", 2))
+        .filter(parts -> parts.length == 2)
+        .forEach(parts -> unknown.put(parts[0], parts[1]));
     unknown.keySet().removeAll(flagsByVariable().keySet());
     unknown.keySet().removeAll(LAUNCHER_VARIABLES);
-    refuseMisspelled(unknown, harmless);
+    Map<String, Setting<?>> flags = flagsBySpelling();
+    Spelling spelling = new Spelling(flags.keySet());
+    List<Doubt> doubts = new ArrayList<>();
+    unknown.forEach((name, value) -> {
+      Optional<Setting<?>> meant = spelling.findMeant(name).map(flags::get);
+      if (meant.isPresent() || name.startsWith(ETCD_PREFIX) || name.startsWith(KVORUM_PREFIX)) {
+        notices.add(unrecognizedVariableWarning(name));
+      }
+      if (meant.isPresent() && !value.isEmpty()) {
+        String subject = "the environment variable " + name;
+        String remedy = "rename it to " + variableOf(meant.get()) + ", or unset it";
+        doubts.add(
+            Doubt.ofFormerName(meant.get().name(), subject)
+                .orElse(new Doubt(subject, meant.get(), Optional.of(value), remedy)));
+      }
+    });
+    return doubts;
   }
 
-  /// Fails if one of the `unknown` variables looks like that of a flag, or has the other prefix. It
-  /// is taken for a script's own variable if the flag is set anyway, or could not have that value.
-  private static void refuseMisspelled(Map<String, String> unknown, Predicate<Setting<?>> isSet)
-      throws InvalidFlagException {
-    Map<String, Setting<?>> flagsBySpelling = new LinkedHashMap<>();
+  /// Returns the flags by their variables, and by those with the other prefix. The latter need more
+  /// than one word, because any script might choose a name such as `ETCD_ARCHIVE`.
+  private static Map<String, Setting<?>> flagsBySpelling() {
+    Map<String, Setting<?>> flags = new LinkedHashMap<>();
     for (Setting<?> flag : ProgramSettings.TABLE.all()) {
       String name = variableOf(flag).split("_", 2)[1];
-      flagsBySpelling.put(ETCD_PREFIX + name, flag);
-      flagsBySpelling.put(KVORUM_PREFIX + name, flag);
-    }
-    Spelling spelling = new Spelling(flagsBySpelling.keySet());
-    for (Map.Entry<String, String> variable : unknown.entrySet()) {
-      String value = variable.getValue().strip();
-      Optional<Setting<?>> meant =
-          spelling
-              .findMeant(variable.getKey())
-              .<Setting<?>>map(flagsBySpelling::get)
-              .filter(flag -> hasVariable(flag) && !isSet.test(flag))
-              .filter(flag -> !value.isEmpty() && flag.checkSyntax(value).isEmpty());
-      if (meant.isPresent()) {
-        throw InvalidFlagException.invalid(
-            "the environment variable %s is misspelled; rename it to %s, or unset it"
-                .formatted(variable.getKey(), variableOf(meant.get())));
+      flags.put(variableOf(flag), flag);
+      if (name.contains("_")) {
+        flags.put(ETCD_PREFIX + name, flag);
+        flags.put(KVORUM_PREFIX + name, flag);
       }
     }
+    return flags;
   }
 
   private static String validate(Setting<?> flag, String variable, String value)

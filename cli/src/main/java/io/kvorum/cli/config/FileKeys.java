@@ -99,13 +99,6 @@ final class FileKeys {
           DISCOVERY + ".secure.server-name",
           DISCOVERY + ".auth.token");
 
-  /// Nested keys that etcd reads, although they have no effect on a member.
-  private static final Set<String> UNUSED_KEYS =
-      Set.of(
-          CLIENT + ".skip-client-san-verification",
-          DISCOVERY + ".max-request-bytes",
-          DISCOVERY + ".max-recv-bytes");
-
   /// For each name that a user might write for a setting or a section, the paths that it can mean.
   private static final NavigableMap<String, NavigableSet<String>> PATHS_BY_NAME = pathsByName();
 
@@ -128,20 +121,19 @@ final class FileKeys {
         : ProgramSettings.TABLE.find(path).filter(FileKeys::isTopLevel);
   }
 
-  /// Explains why `path`, which some etcd release knows, has no effect.
-  static Optional<String> reasonToIgnore(String path) {
-    if (ProgramSettings.TABLE.find(path).filter(Settings::isRemovedFromEtcd).isPresent()) {
-      return Optional.of("obsolete key from earlier etcd releases");
-    }
-    if (COMMAND_LINE_ONLY.contains(path)) {
-      return Optional.of("only valid as a flag");
-    }
-    return UNUSED_KEYS.contains(path) ? Optional.of("has no effect") : Optional.empty();
+  /// Returns the paths of the settings or sections that `key` names, perhaps misspelled. A key such
+  /// as `cert-file` can mean several, unless one of them is in `section`.
+  static List<String> findMeant(String section, String key) {
+    List<String> paths =
+        SPELLING.findMeant(key).map(PATHS_BY_NAME::get).map(List::copyOf).orElse(List.of());
+    List<String> inSection =
+        paths.stream().filter(it -> !section.isEmpty() && it.startsWith(section)).toList();
+    return inSection.isEmpty() ? paths : inSection;
   }
 
-  /// Returns the paths of the settings or sections that `key` names, perhaps misspelled.
-  static List<String> findMeant(String key) {
-    return SPELLING.findMeant(key).map(PATHS_BY_NAME::get).map(List::copyOf).orElse(List.of());
+  /// Returns `key` with the prefix that the flags of `section` have.
+  static String flagNameOf(String section, String key) {
+    return section.startsWith(PEER) && !key.startsWith("peer-") ? "peer-" + key : key;
   }
 
   private static boolean isTopLevel(Setting<?> flag) {

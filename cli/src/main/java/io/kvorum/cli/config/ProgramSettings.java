@@ -20,7 +20,7 @@ final class ProgramSettings {
   private static final String MEMBER = GeneralSettings.NAME.section();
   private static final String OBSERVABILITY = ObservabilitySettings.LISTEN_METRICS_URLS.section();
 
-  private static final Setting<String> CONFIG_FILE =
+  static final Setting<String> CONFIG_FILE =
       define(
           MEMBER,
           "config-file",

@@ -23,6 +23,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /// Loads the server configuration from command-line flags and environment variables, or exclusively
 /// from a configuration file if one is specified.
@@ -35,6 +37,11 @@ public final class ServerFlags {
 
   /// An address reserved for documentation. Connecting a UDP socket to it sends no packets.
   private static final byte[] PROBE_ADDRESS = {(byte) 192, 0, 2, 1};
+
+  /// As in etcd, an empty value of these lists is one empty item, and not the default.
+  private static final List<String> EMPTY_IS_A_VALUE = List.of("host-whitelist", "log-outputs");
+
+  private static final Pattern QUOTE = Pattern.compile("[\"'\\p{Pi}\\p{Pf}]");
 
   private ServerFlags() {}
 
@@ -171,41 +178,109 @@ public final class ServerFlags {
       Map<String, String> values, Map<String, String> environment, List<Notice> notices)
       throws InvalidFlagException {
     String file = configFile(values, environment);
-    if (file.isEmpty()) {
-      SettingValues settings = new SettingValues(ProgramSettings.TABLE);
-      values.forEach(settings::set);
-      for (String name : List.of("host-whitelist", "log-outputs")) {
-        if ("".equals(values.get(name))) {
-          settings.set(name, List.of("")); // as in etcd, this is not the default
-        }
+    List<Doubt> doubts = new ArrayList<>();
+    SettingValues settings =
+        file.isEmpty()
+            ? readFlags(values, environment, doubts, notices)
+            : readFile(file, values, environment, doubts, notices);
+    doubts.addAll(findQuoted(settings, notices));
+    Doubt.check(doubts, settings);
+    return settings;
+  }
+
+  private static SettingValues readFlags(
+      Map<String, String> flags,
+      Map<String, String> environment,
+      List<Doubt> doubts,
+      List<Notice> notices)
+      throws InvalidFlagException {
+    SettingValues settings = new SettingValues(ProgramSettings.TABLE);
+    flags.forEach((name, value) -> {
+      if (!value.isEmpty()) {
+        settings.set(name, value);
+        Doubt.ofFormerName(name, "--" + name).ifPresent(doubts::add);
+      } else if (EMPTY_IS_A_VALUE.contains(name)) {
+        settings.set(name, List.of(""));
+      } else { // typically, a script's variable is unset
+        settings.set(name, value);
+        notices.add(Notice.warn("flag has an empty value", Notice.field("flag", name)));
+        doubts.add(
+            new Doubt(
+                "the empty --" + name,
+                find(name).orElseThrow(),
+                Optional.empty(),
+                "give it a value, or remove it"));
       }
-      Environment.read(environment, values, notices).forEach(settings::set);
-      checkObsoleteCaFiles(values, environment, settings);
-      return settings;
-    }
+    });
+    Environment.read(environment, flags, notices).forEach(settings::set);
+    // Scripts pass their own variables to flags, as in `--data-dir=$ETCD_DATADIR/n1`.
+    Environment.findUnrecognized(environment, notices).stream()
+        .filter(doubt -> !flags.containsKey(doubt.setting().name()))
+        .forEach(doubts::add);
+    return settings;
+  }
+
+  /// As in etcd, the file replaces all flags and variables.
+  private static SettingValues readFile(
+      String file,
+      Map<String, String> flags,
+      Map<String, String> environment,
+      List<Doubt> doubts,
+      List<Notice> notices)
+      throws InvalidFlagException {
     notices.add(
         Notice.info(
             "loaded server configuration, other configuration command line flags and environment"
                 + " variables will be ignored if provided",
             Notice.field("path", file)));
     SettingValues settings =
-        ConfigFile.read(SettingValues.toPath("config-file", file).orElseThrow(), notices);
-    IgnoredFlags.check(values, environment, settings);
+        ConfigFile.read(SettingValues.toPath("config-file", file).orElseThrow(), doubts, notices)
+            .set(ProgramSettings.CONFIG_FILE.name(), file);
+    flags.forEach((name, value) ->
+        replaced("--" + name, find(name).orElseThrow(), value, notices).ifPresent(doubts::add));
+    List<Doubt> variables = new ArrayList<>(Environment.findUnrecognized(environment, notices));
+    Environment.flagsByVariable()
+        .forEach((name, flag) ->
+            replaced(name, flag, environment.getOrDefault(name, ""), notices)
+                .ifPresent(variables::add));
+    // Images and unit files export defaults, such as a data directory, for the file to override.
+    variables.stream().filter(doubt -> settings.hasDefault(doubt.setting())).forEach(doubts::add);
     return settings;
   }
 
-  private static void checkObsoleteCaFiles(
-      Map<String, String> flags, Map<String, String> environment, SettingValues settings)
-      throws InvalidFlagException {
-    for (String name : List.of("ca-file", "peer-ca-file")) {
-      String variable = Environment.variableOf(find(name).orElseThrow());
-      if (!flags.getOrDefault(name, "").isEmpty()) {
-        ObsoleteCaFile.check("--" + name, name.startsWith("peer"), settings);
-      }
-      if (!environment.getOrDefault(variable, "").isEmpty()) {
-        ObsoleteCaFile.check(variable, name.startsWith("peer"), settings);
+  /// Reports a flag or variable that the configuration file replaces.
+  private static Optional<Doubt> replaced(
+      String name, Setting<?> flag, String value, List<Notice> notices) {
+    if (value.isEmpty() || flag.equals(ProgramSettings.CONFIG_FILE)) {
+      return Optional.empty();
+    }
+    notices.add(
+        Notice.warn(
+            "ignoring setting outside the configuration file", Notice.field("setting", name)));
+    String remedy =
+        "a configuration file replaces all flags and environment variables, so put the same value"
+            + " in the file, or remove it outside the file";
+    return Optional.of(
+        Doubt.ofFormerName(flag.name(), name)
+            .orElse(new Doubt(name, flag, Optional.of(value), remedy)));
+  }
+
+  /// Reports the values whose quotes nothing has removed, as happens with Docker's `--env-file`.
+  private static List<Doubt> findQuoted(SettingValues settings, List<Notice> notices) {
+    List<Doubt> doubts = new ArrayList<>();
+    for (Setting<?> flag : ProgramSettings.TABLE.all()) {
+      Matcher quotes = QUOTE.matcher(settings.text(flag).orElse(""));
+      if (quotes.lookingAt()) {
+        notices.add(Notice.warn("value begins with a quote", Notice.field("flag", flag.name())));
+        doubts.add(
+            new Doubt(
+                "the quotes in the value of " + flag.name(),
+                flag,
+                Optional.of(quotes.replaceAll("")),
+                "they would be taken literally, so remove them"));
       }
     }
+    return doubts;
   }
 
   /// As in etcd, the program does not derive the advertised URLs from the listen URLs, except that

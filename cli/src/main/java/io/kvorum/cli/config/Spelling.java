@@ -7,9 +7,9 @@ import java.util.Optional;
 
 /// Decides whether an unknown name is a misspelling of a known one.
 ///
-/// A match stops the start, so this is much stricter than [io.kvorum.cli.output.Suggestions], which
-/// would take `ETCD_BASE_DIR` for `ETCD_DATA_DIR`. Case and punctuation do not count. Beyond that,
-/// a name can have one typo, and a long one two.
+/// A match can stop the start, so this is much stricter than [io.kvorum.cli.output.Suggestions],
+/// which would take `ETCD_BASE_DIR` for `ETCD_DATA_DIR`. Case and punctuation do not count. Beyond
+/// that, a name can have one typo, and a long one two.
 final class Spelling {
   private static final int LETTERS_PER_ADDITIONAL_TYPO = 20;
 

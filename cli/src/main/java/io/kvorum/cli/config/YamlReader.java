@@ -1,7 +1,7 @@
 package io.kvorum.cli.config;
 
+import io.kvorum.client.core.Utf8;
 import io.kvorum.server.config.Setting;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -20,7 +20,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.snakeyaml.engine.v2.api.LoadSettings;
-import org.snakeyaml.engine.v2.api.YamlUnicodeReader;
 import org.snakeyaml.engine.v2.api.lowlevel.Parse;
 import org.snakeyaml.engine.v2.events.AliasEvent;
 import org.snakeyaml.engine.v2.events.Event;
@@ -47,7 +46,9 @@ final class YamlReader {
   sealed interface Node {}
 
   /// @param entries sorted by key, which is the order in which etcd applies them
-  record Mapping(NavigableMap<String, Node> entries) implements Node {}
+  /// @param replaced the entries that were written, but that an equal key or a merge has overridden
+  record Mapping(NavigableMap<String, Node> entries, List<Map.Entry<String, Node>> replaced)
+      implements Node {}
 
   record Sequence(List<Node> items) implements Node {}
 
@@ -94,15 +95,10 @@ final class YamlReader {
   private final Iterator<Event> events;
   private final Map<String, Node> anchors = new HashMap<>();
   private final Set<Node> aliased = Collections.newSetFromMap(new IdentityHashMap<>());
-  private final List<Map.Entry<String, Mapping>> replacedMappings = new ArrayList<>();
   private int mergedKeys;
 
   YamlReader(byte[] yaml) throws IOException {
-    // The library's reader knows the encoding, but would not say where a malformed byte is.
-    try (var reader = new YamlUnicodeReader(new ByteArrayInputStream(yaml))) {
-      int _ = reader.read(new char[0]);
-      text = new String(yaml, reader.getEncoding());
-    }
+    text = Utf8.decode(yaml);
     events = new Parse(LoadSettings.builder().build()).parseString(text).iterator();
   }
 
@@ -131,11 +127,6 @@ final class YamlReader {
     return aliased.contains(node);
   }
 
-  /// Returns the mappings that were dropped because their key was repeated, with that key.
-  List<Map.Entry<String, Mapping>> replacedMappings() {
-    return List.copyOf(replacedMappings);
-  }
-
   private Node read(NodeEvent event, int depth) {
     if (depth > MAX_DEPTH) {
       throw new YamlEngineException("nested more than " + MAX_DEPTH + " levels deep");
@@ -161,10 +152,6 @@ final class YamlReader {
   }
 
   private static Scalar toScalar(ScalarEvent event) {
-    if (event.getValue().indexOf('\uFFFD') >= 0) { // what decoding makes of a malformed byte
-      int line = event.getStartMark().orElseThrow().getLine() + 1;
-      throw new YamlEngineException("line " + line + ": the text is not valid UTF-8");
-    }
     String tag = event.getTag().orElse("");
     if (!tag.equals(TAG_PREFIX + "binary")) {
       return new Scalar(
@@ -186,9 +173,11 @@ final class YamlReader {
     return new Sequence(items);
   }
 
+  @SuppressWarnings("ReferenceEquality") // comparing nodes would expand their aliases
   private Mapping readMapping(int depth) {
     NavigableMap<String, Node> entries = new TreeMap<>();
-    Map<String, Node> written = new TreeMap<>(); // overriding a merged entry is deliberate
+    // Overriding a merged entry is deliberate, so only these can count as replaced.
+    List<Map.Entry<String, Node>> written = new ArrayList<>();
     while (events.next() instanceof NodeEvent keyEvent) {
       if (!(read(keyEvent, depth + 1) instanceof Scalar key)) {
         throw new YamlEngineException("a key must be a scalar");
@@ -198,12 +187,11 @@ final class YamlReader {
         merge(value, entries);
       } else {
         entries.put(key.text(), value);
-        if (written.put(key.text(), value) instanceof Mapping replaced) {
-          replacedMappings.add(Map.entry(key.text(), replaced));
-        }
+        written.add(Map.entry(key.text(), value));
       }
     }
-    return new Mapping(entries);
+    written.removeIf(it -> entries.get(it.getKey()) == it.getValue());
+    return new Mapping(entries, written);
   }
 
   private static boolean isMergeKey(NodeEvent event) {

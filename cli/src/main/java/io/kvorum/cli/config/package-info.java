@@ -4,7 +4,8 @@
 /// Start at [io.kvorum.cli.config.ServerFlags]. It parses the arguments with `GoFlagParser`, and
 /// merges in `Environment` or reads `ConfigFile`. The flags themselves are defined in
 /// [io.kvorum.server.config.Settings]. Decision record 2 explains why they are not parsed by a
-/// library, and record 33 which mistakes stop the start.
+/// library. Whatever they ignore becomes a `Doubt`, which stops the start if it has an `Effect` on
+/// the data (decision 33).
 @NullMarked
 package io.kvorum.cli.config;
 

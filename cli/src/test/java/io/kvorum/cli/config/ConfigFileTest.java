@@ -48,7 +48,7 @@ class ConfigFileTest {
     Path file = Files.write(directory.resolve("member.yaml"), yaml);
     List<String> arguments = new ArrayList<>(List.of(extraArgs));
     arguments.add("--config-file=" + file);
-    return ServerFlags.parse(arguments, Map.of("ETCD_NAME", "from-env"), Optional::empty);
+    return ServerFlags.parse(arguments, Map.of(), Optional::empty);
   }
 
   @Test
@@ -66,7 +66,11 @@ class ConfigFileTest {
         unheard-of: 7
         """;
 
-    CommandLine parsed = parse(yaml, "--name=from-flag");
+    Path file = Files.writeString(directory.resolve("member.yaml"), yaml);
+
+    CommandLine parsed =
+        ParsedFlags.parse(
+            Map.of("ETCD_NAME", "from-env"), "--name=from-flag", "--config-file=" + file);
 
     MemberConfig config = config(parsed);
     assertThat(config.identity().name()).isEqualTo("from-file");
@@ -155,14 +159,14 @@ class ConfigFileTest {
         "client-tran\u017fport-security: {allowed-cn: [a]}",
         "x: &x {allowed-cn: [a]}\nclient-transport-security: *x",
         "x: &x {allowed-cn: [a]}\nclient-transport-security: {<<: *x}",
-        "x: &x {allowed-cn: [a]}\nclient-transport-security: {allowed-cn: [b], <<: *x}",
+        "x: &x {allowed-cn: [a]}\nclient-transport-security: {allowed-cn: [], <<: *x}",
         "client-transport-security: {<<: [{allowed-cn: [a]}, {allowed-cn: [b]}]}",
         "<<: {client-transport-security: {allowed-cn: [a]}}",
         "!!merge <<: {client-transport-security: {allowed-cn: [a]}}",
         "client-transport-security: {!!binary YWxsb3dlZC1jbg==: [!!binary YQ==]}",
         "client-transport-security: !custom {allowed-cn: !!seq [!!str a]}",
-        "client-transport-security: {allowed-cn: [b], allowed-cn: [a]}",
-        "client-transport-security: {allowed-cn: [a], Allowed-CN: [b]}",
+        "client-transport-security: {allowed-cn: [], allowed-cn: [a]}",
+        "client-transport-security: {allowed-cn: [a], Allowed-CN: []}",
         "client-transport-security: {}\nCLIENT-transport-security: {allowed-cn: [a]}",
         "client-transport-security: {allowed-cn: [a]}\n---\nclient-transport-security: {}",
         "\ufeffclient-transport-security: {allowed-cn: [a]}",
@@ -399,19 +403,19 @@ class ConfigFileTest {
         .isEqualTo("failed to load the configuration file");
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-  void byteOrderMarkAndWindowsLineEndings_parsed_changeNothing(Charset charset) throws Exception {
-    CommandLine parsed = parse("\uFEFFname: zürich\r\ndata-dir: d\r\n".getBytes(charset));
+  @Test
+  void byteOrderMarkAndWindowsLineEndings_parsed_changeNothing() throws Exception {
+    CommandLine parsed = parse("\uFEFFname: zürich\r\ndata-dir: d\r\n");
 
     assertThat(config(parsed)).isEqualTo(config(parse("name: zürich\ndata-dir: d")));
   }
 
-  @Test
-  void commentInLatin1_parsed_changesNothing() throws Exception {
-    CommandLine parsed = parse("# Zürich\nname: n1 # café\n".getBytes(ISO_8859_1));
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-16", "UTF-16LE", "ISO-8859-1"})
+  void otherEncoding_parsed_isRejectedWithTheLineAndTheCause(Charset charset) throws Exception {
+    CommandLine parsed = parse("# Zürich\nname: n1\n".getBytes(charset));
 
-    assertThat(config(parsed)).isEqualTo(config(parse("name: n1")));
+    assertThat(errorMessage(parsed)).startsWith("line 1: the text is not valid UTF-8");
   }
 
   @ParameterizedTest

@@ -1,8 +1,10 @@
 package io.kvorum.cli.config;
 
+import static io.kvorum.cli.config.ParsedFlags.config;
 import static io.kvorum.cli.config.ParsedFlags.errorMessage;
 import static io.kvorum.cli.config.ParsedFlags.parse;
 import static io.kvorum.cli.config.ParsedFlags.settings;
+import static io.kvorum.cli.config.ParsedFlags.warnings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.server.config.Setting;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,7 +26,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Makes each kind of mistake with each setting. None may be ignored (decision 33).
+/// Makes each kind of mistake with each setting. Those that move or expose the data must stop the
+/// start, and the others must be reported in a warning (decision 33).
 class MistakenSettingsTest {
   private static final long SEED = Long.getLong("kvorum.seed", 1);
   private static final String CLIENT = "client-transport-security/";
@@ -33,14 +37,18 @@ class MistakenSettingsTest {
   /// The flags that a configuration file cannot set.
   private static final String NOT_IN_FILES = "config-file|discovery-fallback|raft-.*-timeout";
 
-  /// The place of each setting, and the other keys that etcd reads.
+  /// The settings that move or protect the data if [#valueOf] is their only value.
+  private static final String DECISIVE =
+      "name|(data|wal)-dir|config-file|initial-cluster|discovery-(srv|endpoints)|join|standby-of"
+          + "|bootstrap-marker|archive|audit-log|undo-window(-bytes)?|standby-auto-resync"
+          + "|bcrypt-cost|auth-token-ttl|host-whitelist|auto-tls"
+          + "|(cert|key)-file|trusted-ca-file|client-(cert-(auth|allowed-.*)|crl-file)";
+
+  /// The place of each setting, and its other valid keys.
   private static final List<String> VALID_PATHS =
       Stream.concat(
               fileSettings().stream().map(MistakenSettingsTest::pathOf),
-              Stream.of(
-                  CLIENT + "allowed-cn",
-                  CLIENT + "skip-client-san-verification",
-                  DISCOVERY + "max-request-bytes"))
+              Stream.of(CLIENT + "allowed-cn"))
           .toList();
 
   @TempDir Path directory;
@@ -56,14 +64,9 @@ class MistakenSettingsTest {
     return variableSettings().stream().filter(name -> !name.matches(NOT_IN_FILES)).toList();
   }
 
-  static List<String> protectingSettings() {
-    return fileSettings().stream()
-        .filter(name ->
-            name.endsWith("-dir")
-                || setting(name).section().equals("Security")
-                || Settings.isKvorumSpecific(setting(name)))
-        .filter(name -> !name.startsWith("kvorum-"))
-        .toList();
+  /// A key such as `cert-file` can be for clients or for peers, so one side stands for both.
+  static List<String> unambiguousSettings() {
+    return fileSettings().stream().filter(name -> !name.startsWith("peer-")).toList();
   }
 
   private static Setting<?> setting(String name) {
@@ -104,6 +107,8 @@ class MistakenSettingsTest {
       case TEXT ->
           switch (name) {
             case "initial-cluster-state" -> "existing";
+            case "initial-cluster" -> "default=http://localhost:2380,b=http://localhost:7";
+            case "tls-min-version" -> "TLS1.3";
             case "discovery-fallback" -> "proxy";
             case "cipher-suites" -> "TLS_AES_128_GCM_SHA256";
             case "kvorum-etcd-version" -> "3.6.5";
@@ -141,6 +146,16 @@ class MistakenSettingsTest {
     assertThat(errorMessage(parsed)).as("seed %d: %s", SEED, input).contains(phrases);
   }
 
+  /// Asserts that a mistake with the setting `name` is reported as `written`.
+  private static void assertJudged(CommandLine parsed, String name, String written) {
+    if (name.matches(DECISIVE)) {
+      assertRefused(parsed, written, written);
+    } else {
+      assertThat(parsed).as("seed %d: %s", SEED, written).isInstanceOf(CommandLine.Run.class);
+      assertThat(warnings((CommandLine.Run) parsed)).anyMatch(it -> it.contains(written));
+    }
+  }
+
   /// Returns `name` with other punctuation, and with each kind of typo at a random position.
   private static List<String> misspell(String name, Random random) {
     int at = random.nextInt(name.length() - 1);
@@ -160,8 +175,8 @@ class MistakenSettingsTest {
   }
 
   @ParameterizedTest
-  @MethodSource("fileSettings")
-  void keyAtAnyOtherLevel_parsed_stopsTheStartAndIsNamed(String name) throws Exception {
+  @MethodSource("unambiguousSettings")
+  void keyAtAnyOtherLevel_parsed_isJudgedByItsEffect(String name) throws Exception {
     String right = pathOf(name);
     String key = right.substring(right.lastIndexOf('/') + 1);
     if (!name.equals("enable-log-rotation")) { // which needs a log file
@@ -169,19 +184,19 @@ class MistakenSettingsTest {
     }
 
     for (String section :
-        List.of("", CLIENT, PEER, "socket-options/", DISCOVERY, "etcd/", "a/b/", "discovery/")) {
+        List.of("", CLIENT, "socket-options/", DISCOVERY, "etcd/", "a/b/", "discovery/")) {
       for (String written : List.of(key, name)) {
         String path = section + written;
         if (!VALID_PATHS.contains(path)) {
-          assertRefused(parseFile(yaml(path, name), Map.of()), path, written, "misplaced");
+          assertJudged(parseFile(yaml(path, name), Map.of()), name, written);
         }
       }
     }
   }
 
   @ParameterizedTest
-  @MethodSource("fileSettings")
-  void misspelledKeyOrSection_parsed_stopsTheStartAndIsNamed(String name) throws Exception {
+  @MethodSource("unambiguousSettings")
+  void misspelledKeyOrSection_parsed_isJudgedByItsEffect(String name) throws Exception {
     Random random = new Random(SEED + name.hashCode());
     List<String> keys = List.of(pathOf(name).split("/"));
     for (int i = 0; i < keys.size(); i++) {
@@ -189,35 +204,120 @@ class MistakenSettingsTest {
         List<String> written = new ArrayList<>(keys);
         written.set(i, typo);
         String path = String.join("/", written);
-        if (!path.equals("log-output")) { // the name in earlier etcd releases
-          assertRefused(parseFile(yaml(path, name), Map.of()), path, typo);
+        if (!FileKeys.isUnsupported(path)) { // the name of a Go field, which etcd would honor
+          assertJudged(parseFile(yaml(path, name), Map.of()), name, typo);
         }
       }
     }
   }
 
   @ParameterizedTest
-  @MethodSource("fileSettings")
-  void keyInASecondDocument_parsed_stopsTheStartAndIsNamed(String name) throws Exception {
-    String yaml = "name: n1\n---" + yaml(pathOf(name), name);
+  @MethodSource("unambiguousSettings")
+  void keyInASecondDocument_parsed_isJudgedByItsEffect(String name) throws Exception {
+    String yaml = "pre-vote: true\n---" + yaml(pathOf(name), name);
 
-    assertRefused(parseFile(yaml, Map.of()), yaml, pathOf(name).split("/", 2)[0], "first document");
+    assertJudged(parseFile(yaml, Map.of()), name, pathOf(name).replace('/', '.'));
   }
 
   @Test
   void mistake_parsed_isReportedWithTheCorrection() throws Exception {
     assertThat(errorMessage(parseFile("data_dir: d", Map.of())))
-        .endsWith("data_dir: is misplaced or misspelled; write data-dir at the top level");
-    assertThat(errorMessage(parseFile("peer-trusted-ca-file: ca", Map.of())))
-        .endsWith("write trusted-ca-file under peer-transport-security");
-    assertThat(errorMessage(Map.of("ETCD_ARCHIVE", "d"))).contains("rename it to KVORUM_ARCHIVE");
+        .isEqualTo(
+            "ignoring data_dir in the configuration file would change the data directory; write"
+                + " data-dir at the top level");
+    assertThat(errorMessage(parseFile("client_cert_auth: true", Map.of())))
+        .contains("write client-cert-auth under client-transport-security");
+    assertThat(errorMessage(Map.of("KVORUM_DATA_DIR", "d"))).contains("rename it to ETCD_DATA_DIR");
+  }
+
+  /// Each row is a file, or else flags and variables. `TLS` stands for a client URL with TLS.
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      textBlock =
+          """
+          --data-dir=                                          | the data directory
+          --data-dir=d --data-dir=                             | the data directory
+          --name=                                              | the data directory
+          --config-file=                                       | the configuration file
+          ETCD_DATA_DIR="/d"                                   | the data directory
+          --data-dir='/d'                                      | the data directory
+          --data-dir=d --wal-dir=“/w”                          | the log directory
+          ETCD_DATA_DIR=/image \uFEFFETCD_DATA_DIR=/d         | the data directory
+          KVORUM_DROPPED_VARIABLES=\uFEFFETCD_DATA_DIR=/d     | the data directory
+          file:data-dir: n1;data-dir:                          | the data directory
+          file:Data-Dir: n1;data-dir: n2                       | the data directory
+          file:data-dir: n1;<<: {data-dir: n2}                 | the data directory
+          file:                                                | the data directory
+          file:# data-dir: n1                                  | the data directory
+          --join=                                              | which cluster
+          TLS --trusted-ca-file=                               | the TLS of clients
+          TLS --trusted-ca-file=ca --client-crl-file=          | the TLS of clients
+          TLS --ca-file=ca                                     | the TLS of clients
+          TLS ETCD_CA_FILE=ca                                  | the TLS of clients
+          file:listen-peer-urls: https://localhost:1;peer_client_cert_auth: ture | the TLS of peers
+          file:t: &t {auto-tls: on};client_transport_security: *t  | the TLS of clients
+          file:listen-peer-urls: http://0.0.0.0:1;peer-auto-tls: y | the TLS of peers
+          --archive=a --archive-recipients=                    | --archive-recipients
+          --archive=a ETCD_ARCHIVE_RECIPIENTS=age1             | --archive-recipients
+          --archive=                                           | --archive
+          TLS --client-cert-auth --listen-client-urls=http://localhost:1 --listen-metrics-urls=https://localhost:2 | protect nothing
+          """)
+  void mistakeThatMovesOrExposesData_parsed_stopsTheStart(String launch, String effect)
+      throws Exception {
+    assertThat(errorMessage(parseLaunch(launch))).contains(effect);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "file:peer-transport-security: {peer-client-cert-auth: false}",
+        "file:auto-tls: false",
+        "file:auto-tls: false;listen-client-urls: https://localhost:1;"
+            + "client-transport-security: {auto-tls: true}",
+        "file:listen-peer-urls: https://0.0.0.0:1;peer-transport-security:"
+            + " {cert-file: c, key-file: k, trusted-ca-file: ca, peer-client-cert-auth: true}",
+        "file:data-dir: d;data_dir: ./d/",
+        "file:data-dir: d;name: a;name: b",
+        "file:data-dir:;data-dir: d",
+        "ETCD_ARCHIVE=x.tar.gz",
+        "--data-dir=d --name=",
+        "--data-dir=d ETCD_NAME='n1'",
+        "--cert-file= --key-file= --trusted-ca-file= --archive-recipients= --ca-file=ca",
+        "--cipher-suites= --tls-min-version= --cors=",
+        "TLS --trusted-ca-file=ca ETCD_CA_FILE=old"
+      })
+  void mistakeWithoutSuchAnEffect_parsed_startsWithAWarning(String launch) throws Exception {
+    CommandLine parsed = parseLaunch(launch);
+
+    assertThat(config(parsed)).isNotNull();
+    assertThat(warnings((CommandLine.Run) parsed)).anyMatch(it -> !it.contains("default name"));
+  }
+
+  private CommandLine parseLaunch(String launch) throws IOException {
+    if (launch.startsWith("file:")) {
+      return parseFile(launch.substring("file:".length()).replace(';', '\n'), Map.of());
+    }
+    String tls =
+        "--cert-file=c --key-file=k --listen-client-urls=https://localhost:1"
+            + " --advertise-client-urls=https://localhost:1";
+    List<String> flags = new ArrayList<>();
+    Map<String, String> variables = new TreeMap<>();
+    for (String word : launch.replaceFirst("^TLS", tls).split(" ", -1)) {
+      if (word.startsWith("--")) {
+        flags.add(word);
+      } else {
+        variables.put(word.split("=", 2)[0], word.split("=", 2)[1]);
+      }
+    }
+    return parse(variables, flags.toArray(String[]::new));
   }
 
   @Test
-  void misspelledVariableThatProtectsData_besideAFile_stopsTheStart() throws Exception {
+  void misspelledVariable_besideAFile_stopsTheStartUnlessTheFileDecides() throws Exception {
     assertRefused(parseFile("name: a", Map.of("ETCD_DATADIR", "d")), "", "ETCD_DATADIR");
-    assertRefused(parseFile("name: a", Map.of("ETCD_ARCHIVE", "d")), "", "ETCD_ARCHIVE");
-    assertThat(parseFile("data-dir: d", Map.of("ETCD_DATADIR", "d", "ETCD_LOGLEVEL", "info")))
+    assertThat(parseFile("data-dir: d", Map.of("ETCD_DATADIR", "e", "ETCD_LOGLEVEL", "info")))
         .isInstanceOf(CommandLine.Run.class);
   }
 
@@ -229,14 +329,11 @@ class MistakenSettingsTest {
 
   @Test
   void obsoleteCaFile_isTheOnlyCa_stopsTheStart() throws Exception {
-    String section = "client-transport-security: {cert-file: c, key-file: k, ca-file: ca";
+    String section =
+        "listen-peer-urls: https://localhost:1\n"
+            + "peer-transport-security: {cert-file: c, key-file: k, ca-file: ca";
 
-    assertRefused(parseFile(section + "}", Map.of()), section, "ca-file is obsolete");
-    assertRefused(parse(Map.of(), "--cert-file=c", "--ca-file=ca"), "", "--ca-file is obsolete");
-    assertRefused(
-        parse(Map.of("ETCD_PEER_CA_FILE", "ca"), "--peer-cert-file=c"),
-        "",
-        "set peer-trusted-ca-file");
+    assertRefused(parseFile(section + "}", Map.of()), section, "ca-file", "trusted-ca-file");
     assertThat(parseFile(section + ", trusted-ca-file: ca}", Map.of()))
         .isInstanceOf(CommandLine.Run.class);
   }
@@ -256,21 +353,23 @@ class MistakenSettingsTest {
         yaml(CLIENT + "client-cert-auth", "client-cert-auth")
             + yaml(CLIENT + "key-file", "key-file");
 
-    assertRefused(parseFile(yaml, Map.of()), yaml, "client-cert-auth: is lost", "appears twice");
+    assertRefused(parseFile(yaml, Map.of()), yaml, "client-cert-auth", "only once");
   }
 
   @ParameterizedTest
   @MethodSource("variableSettings")
-  void misspelledVariable_parsed_stopsTheStartAndIsNamed(String name) {
+  void misspelledVariable_parsed_isJudgedByItsEffect(String name) {
     String right = variableOf(name);
     List<String> typos = new ArrayList<>(misspell(right, new Random(SEED + name.hashCode())));
     typos.add(right.toLowerCase(Locale.ROOT));
     typos.add("\uFEFF" + right);
-    typos.add((right.startsWith("ETCD_") ? "KVORUM_" : "ETCD_") + right.split("_", 2)[1]);
-    typos.remove("ETCD_LOG_OUTPUT"); // the name in earlier etcd releases
+    String unprefixed = right.split("_", 2)[1];
+    if (unprefixed.contains("_")) {
+      typos.add((right.startsWith("ETCD_") ? "KVORUM_" : "ETCD_") + unprefixed);
+    }
 
     for (String typo : typos) {
-      assertRefused(parse(Map.of(typo, valueOf(name))), typo, typo);
+      assertJudged(parse(Map.of(typo, valueOf(name))), name, typo);
     }
   }
 
@@ -298,16 +397,17 @@ class MistakenSettingsTest {
   }
 
   @ParameterizedTest
-  @MethodSource("protectingSettings")
-  void protectionBesideAFile_parsed_stopsTheStartUnlessTheFileRepeatsIt(String name)
-      throws Exception {
+  @MethodSource("fileSettings")
+  void settingBesideAFile_parsed_isJudgedByItsEffect(String name) throws Exception {
     String flag = "--" + name + "=" + valueOf(name);
     Map<String, String> variable = Map.of(variableOf(name), valueOf(name));
 
-    assertRefused(parseFile("name: n1", Map.of(), flag), flag, "--" + name + " would be ignored");
-    assertRefused(parseFile("name: n1", variable), name, variableOf(name) + " would be ignored");
-    assertThat(parseFile(yaml(pathOf(name), name), variable, flag))
-        .isInstanceOf(CommandLine.Run.class);
+    assertJudged(parseFile("pre-vote: true", Map.of(), flag), name, "--" + name);
+    assertJudged(parseFile("pre-vote: true", variable), name, variableOf(name));
+    if (name.matches(DECISIVE)) {
+      assertThat(parseFile(yaml(pathOf(name), name), variable, flag))
+          .isInstanceOf(CommandLine.Run.class);
+    }
   }
 
   @ParameterizedTest
@@ -317,6 +417,6 @@ class MistakenSettingsTest {
   })
   void protectingFlag_contradictedByTheFile_stopsTheStart(String flag, String yaml)
       throws Exception {
-    assertRefused(parseFile(yaml, Map.of(), flag), flag, "would be ignored");
+    assertRefused(parseFile(yaml, Map.of(), flag), flag, "would change");
   }
 }

@@ -396,13 +396,17 @@ class ServerFlagsTest {
     "--client-crl-file=crl, --listen-client-urls",
     "--client-cert-allowed-cn=a, --listen-client-urls",
     "--client-cert-allowed-hostname=a, --listen-client-urls",
-    "--peer-client-cert-auth, --listen-peer-urls",
-    "--peer-trusted-ca-file=ca, --listen-peer-urls",
-    "--peer-cert-file=c --peer-key-file=k, --listen-peer-urls",
-    "--peer-auto-tls, --listen-peer-urls",
-    "--peer-crl-file=crl, --listen-peer-urls",
-    "--peer-cert-allowed-cn=a, --listen-peer-urls",
-    "--peer-cert-allowed-hostname=a, --listen-peer-urls",
+    "--peer-client-cert-auth --listen-peer-urls=http://0.0.0.0:1, --listen-peer-urls",
+    "--peer-trusted-ca-file=ca --listen-peer-urls=http://0.0.0.0:1, --listen-peer-urls",
+    "--peer-cert-file=c --peer-key-file=k --listen-peer-urls=http://0.0.0.0:1, --listen-peer-urls",
+    "--peer-auto-tls --listen-peer-urls=http://0.0.0.0:1, --listen-peer-urls",
+    "--peer-crl-file=crl --listen-peer-urls=http://0.0.0.0:1, --listen-peer-urls",
+    "--peer-cert-allowed-cn=a --listen-peer-urls=http://0.0.0.0:1, --listen-peer-urls",
+    "--peer-cert-allowed-hostname=a --listen-peer-urls=http://0.0.0.0:1, --listen-peer-urls",
+    "--peer-auto-tls --initial-advertise-peer-urls=http://10.0.0.1:1, --listen-peer-urls",
+    "--peer-client-cert-auth --peer-cert-file=c --peer-key-file=k"
+        + " --listen-peer-urls=http://0.0.0.0:1 --initial-advertise-peer-urls=https://proxy:1,"
+        + " --listen-peer-urls",
     "--trusted-ca-file=ca --auto-tls --listen-client-http-urls=unixs://a, --auto-tls accepts any",
     "--peer-client-cert-auth --peer-auto-tls --listen-peer-urls=unixs://a, --peer-auto-tls accepts",
     "--client-crl-file=crl --auto-tls --listen-client-http-urls=unixs://a, set --trusted-ca-file",
@@ -413,6 +417,27 @@ class ServerFlagsTest {
     assertThat(errorMessage(Map.of(), flags.split(" ")))
         .startsWith(flags.split("[= ]", 2)[0] + " would protect nothing")
         .contains(reason);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "--peer-client-cert-auth",
+        "--peer-client-cert-auth --initial-advertise-peer-urls=https://proxy:1",
+        "--listen-peer-urls=http://0.0.0.0:1 --initial-advertise-peer-urls=https://proxy:1"
+      })
+  void peerTlsFiles_onLocalhostOrBehindAProxy_areAccepted(String flags) {
+    String files = "--peer-cert-file=c --peer-key-file=k --peer-trusted-ca-file=ca ";
+
+    assertThat(config((files + flags).split(" ")).tls().peers().clientCertificate()).isPresent();
+  }
+
+  @Test
+  void certificate_onlyForAMetricsUrl_isAccepted() {
+    MemberConfig config =
+        config("--cert-file=c", "--key-file=k", "--listen-metrics-urls=https://localhost:1");
+
+    assertThat(config.listeners().hasClientTls()).isTrue();
   }
 
   @Test
@@ -590,6 +615,11 @@ class ServerFlagsTest {
     ProgramSettings.TABLE.all().forEach(flag -> names.add(flag.name()));
     names.remove("experimental-txn-mode-write-with-shared-buffer"); // its gate is on by default
     names.remove("host-whitelist"); // it has no default, and an empty value allows no host
+    // These have no default either, and an empty value could move or expose the data.
+    names.removeIf(name ->
+        name.matches(
+            "(data|wal)-dir|config-file|discovery-(endpoints|srv)|join|standby-of|archive"
+                + "|initial-cluster|bootstrap-marker|audit-log"));
     return names;
   }
 

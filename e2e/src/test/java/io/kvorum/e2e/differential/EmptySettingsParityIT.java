@@ -23,7 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Templates leave settings empty. Kvorum must serve with every empty value that etcd serves with.
+/// Templates leave settings empty. Kvorum must serve with every empty value that etcd serves with,
+/// unless that is an empty flag that could move the data (decision 33).
 @Tag("full")
 class EmptySettingsParityIT {
   /// The test needs these to reach the server. `ServerFlagsTest` covers their empty values.
@@ -59,6 +60,9 @@ class EmptySettingsParityIT {
     names.removeAll(REQUIRED);
     if (notation.equals("flag")) {
       names.remove("host-whitelist"); // etcd would reject every health check
+      names.removeIf(name ->
+          name.matches(
+              "name|(data|wal)-dir|config-file|initial-cluster|discovery-(endpoints|srv)"));
     }
     if (isFile(notation)) {
       for (String section : List.of("client-transport-security", "peer-transport-security")) {

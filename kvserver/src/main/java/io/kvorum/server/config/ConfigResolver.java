@@ -6,14 +6,12 @@ import static io.kvorum.server.config.AuthSettings.BCRYPT_COST;
 import static io.kvorum.server.config.ClusteringSettings.AUTO_COMPACTION_MODE;
 import static io.kvorum.server.config.ClusteringSettings.AUTO_COMPACTION_RETENTION;
 import static io.kvorum.server.config.ConfigException.check;
-import static io.kvorum.server.config.GeneralSettings.DATA_DIR;
 import static io.kvorum.server.config.GeneralSettings.ELECTION_TIMEOUT;
 import static io.kvorum.server.config.GeneralSettings.HEARTBEAT_INTERVAL;
 import static io.kvorum.server.config.GeneralSettings.LISTEN_CLIENT_HTTP_URLS;
 import static io.kvorum.server.config.GeneralSettings.LISTEN_CLIENT_URLS;
 import static io.kvorum.server.config.GeneralSettings.LISTEN_PEER_URLS;
 import static io.kvorum.server.config.GeneralSettings.MAX_REQUEST_BYTES;
-import static io.kvorum.server.config.GeneralSettings.NAME;
 import static io.kvorum.server.config.GeneralSettings.QUOTA_BACKEND_BYTES;
 import static io.kvorum.server.config.ObservabilitySettings.DISTRIBUTED_TRACING_ADDRESS;
 import static io.kvorum.server.config.ObservabilitySettings.DISTRIBUTED_TRACING_SAMPLING_RATE;
@@ -55,11 +53,7 @@ record ConfigResolver(SettingValues settings) {
     values.put(BCRYPT_COST.name(), bcryptCost());
     checkTimeouts();
     checkTracing();
-    Path dataDir =
-        settings
-            .get(DATA_DIR)
-            .or(() -> SettingValues.toPath("name", settings.get(NAME) + ".etcd"))
-            .orElseThrow();
+    Path dataDir = GeneralSettings.dataDirectory(settings);
     Listeners listeners = listeners(assignPort);
     MemberConfig.TlsSettings tls = new TlsResolver(settings).resolve(listeners, dataDir);
     Identity identity = new IdentityResolver(settings).resolve(dataDir, listeners, tls.clients());

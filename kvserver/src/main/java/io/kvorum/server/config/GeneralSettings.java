@@ -174,4 +174,12 @@ public final class GeneralSettings {
               + " `InitialCorruptCheck=true,LeaseCheckpoint=false`.");
 
   private GeneralSettings() {}
+
+  /// Returns `--data-dir`, or else the directory that is named after the member.
+  public static Path dataDirectory(SettingValues values) {
+    return values
+        .get(DATA_DIR)
+        .or(() -> SettingValues.toPath("name", values.get(NAME) + ".etcd"))
+        .orElseThrow();
+  }
 }

@@ -75,6 +75,22 @@ public final class SettingValues {
     return given.containsKey(setting.name());
   }
 
+  /// Returns whether the setting has its default value, given or not.
+  public boolean hasDefault(Setting<?> setting) {
+    return !isSet(setting) || get(setting).equals(new SettingValues(table).get(setting));
+  }
+
+  /// Returns the value as it was written, if it was given.
+  public Optional<String> text(Setting<?> setting) {
+    return Optional.ofNullable(given.get(setting.name())).map(Input::text);
+  }
+
+  public SettingValues copy() {
+    SettingValues copy = new SettingValues(table);
+    copy.given.putAll(given);
+    return copy;
+  }
+
   /// Returns the value, or else that of the setting's deprecated name, or else the default.
   ///
   /// @throws ConfigException if the value is out of range

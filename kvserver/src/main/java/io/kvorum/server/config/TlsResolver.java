@@ -1,8 +1,6 @@
 package io.kvorum.server.config;
 
 import static io.kvorum.server.config.ConfigException.check;
-import static io.kvorum.server.config.GeneralSettings.LISTEN_CLIENT_URLS;
-import static io.kvorum.server.config.GeneralSettings.LISTEN_PEER_URLS;
 import static io.kvorum.server.config.KvorumSettings.CLIENT_CERT_ALLOWED_CN;
 import static io.kvorum.server.config.SecuritySettings.AUTO_TLS;
 import static io.kvorum.server.config.SecuritySettings.CERT_FILE;
@@ -44,32 +42,6 @@ import org.slf4j.LoggerFactory;
 record TlsResolver(SettingValues settings) {
   private static final Logger log = LoggerFactory.getLogger(TlsResolver.class);
 
-  private static final Protections CLIENT_PROTECTIONS =
-      new Protections(
-          "",
-          LISTEN_CLIENT_URLS,
-          List.of(CERT_FILE, AUTO_TLS),
-          List.of(CLIENT_CERT_AUTH, TRUSTED_CA_FILE),
-          List.of(CLIENT_CRL_FILE, CLIENT_CERT_ALLOWED_CN, CLIENT_CERT_ALLOWED_HOSTNAME));
-  private static final Protections PEER_PROTECTIONS =
-      new Protections(
-          "peer-",
-          LISTEN_PEER_URLS,
-          List.of(PEER_CERT_FILE, PEER_AUTO_TLS),
-          List.of(PEER_CLIENT_CERT_AUTH, PEER_TRUSTED_CA_FILE),
-          List.of(PEER_CRL_FILE, PEER_CERT_ALLOWED_CN, PEER_CERT_ALLOWED_HOSTNAME));
-
-  /// The flags that protect one kind of listener.
-  ///
-  /// @param verification the flags that require a trusted certificate from the other side
-  /// @param restrictions the flags that reject some of those certificates
-  private record Protections(
-      String prefix,
-      Setting<?> urls,
-      List<Setting<?>> encryption,
-      List<Setting<?>> verification,
-      List<Setting<?>> restrictions) {}
-
   MemberConfig.TlsSettings resolve(Listeners listeners, Path dataDir) {
     List<ListenUrl> clientUrls =
         Stream.concat(listeners.clientUrls().stream(), listeners.httpUrls().stream()).toList();
@@ -88,44 +60,62 @@ record TlsResolver(SettingValues settings) {
         clients.serverCertificate().isPresent() || !listeners.hasClientTls(),
         "client TLS key/cert (--cert-file, --key-file) must be provided for metrics secure url");
     checkEndpoint(peers, listeners.peerUrls(), /* isPeer= */ true);
-    checkEnforced(CLIENT_PROTECTIONS, clients, listeners.hasClientTls());
-    checkEnforced(
-        PEER_PROTECTIONS,
-        peers,
-        listeners.peerUrls().stream().anyMatch(url -> url.scheme().usesTls()));
+    checkEnforced(listeners);
+    checkVerifiable(TlsFlags.CLIENTS, "", clients);
+    checkVerifiable(TlsFlags.PEERS, "peer-", peers);
     return new MemberConfig.TlsSettings(clients, peers);
   }
 
-  /// Rejects a protection that no listener would enforce (decision 33).
-  private void checkEnforced(Protections flags, TlsConfig tls, boolean hasTlsListener) {
-    String verification = given(flags.verification());
-    String restrictions = given(flags.restrictions());
-    for (String given : List.of(verification, restrictions, given(flags.encryption()))) {
-      check(
-          given.isEmpty() || hasTlsListener,
-          "%s would protect nothing, because no URL in --%s uses TLS; use https there, or remove"
-              + " the TLS settings",
-          given,
-          flags.urls().name());
+  /// Rejects a protection that some connections need, but that none would have (decision 33).
+  private void checkEnforced(Listeners listeners) {
+    for (TlsFlags flags : TlsFlags.ALL) {
+      if (!flags.isUsed(settings) && flags.hasTraffic(settings)) {
+        refuse(flags, List.of(flags.clientCertAuth(), flags.trustedCas()));
+        refuse(flags, flags.restrictions());
+        if (flags.equals(TlsFlags.PEERS) || !listeners.hasClientTls()) { // no use for metrics
+          refuse(flags, List.of(flags.certificate(), flags.autoTls()));
+        }
+      }
+      // Unlike the others, this flag does nothing for the connections that the member dials.
+      if (!flags.hasListener(settings) && flags.isReachable(settings)) {
+        refuse(flags, List.of(flags.clientCertAuth()));
+      }
     }
+  }
+
+  private void refuse(TlsFlags flags, List<Setting<?>> unenforced) {
+    check(
+        given(unenforced).isEmpty(),
+        "%s would protect nothing, because no URL in --%s uses TLS; use https there, or remove"
+            + " the TLS settings",
+        given(unenforced),
+        flags.listenUrls().getFirst().name());
+  }
+
+  /// Rejects a check of certificates that the TLS connections would not make.
+  private void checkVerifiable(TlsFlags flags, String prefix, TlsConfig tls) {
+    if (!flags.isUsed(settings)) {
+      return;
+    }
+    String verification = given(List.of(flags.clientCertAuth(), flags.trustedCas()));
+    String restrictions = given(flags.restrictions());
     check(
         verification.isEmpty() || tls.selfSigned().isEmpty(),
         "%s would protect nothing, because --%sauto-tls accepts any certificate; use"
             + " --%2$scert-file and --%2$skey-file instead",
         verification,
-        flags.prefix());
+        prefix);
     check(
         restrictions.isEmpty() || tls.trust().requireClientCert(),
         "%s would protect nothing, because no certificate is required; set --%strusted-ca-file",
         restrictions,
-        flags.prefix());
+        prefix);
   }
 
   /// Lists those of `flags` that differ from their defaults.
   private String given(List<Setting<?>> flags) {
-    SettingValues defaults = new SettingValues(settings.table());
     return flags.stream()
-        .filter(flag -> !settings.get(flag).equals(defaults.get(flag)))
+        .filter(flag -> !settings.hasDefault(flag))
         .map(flag -> "--" + flag.name())
         .collect(Collectors.joining(" and "));
   }
@@ -137,7 +127,7 @@ record TlsResolver(SettingValues settings) {
         Optional.empty(),
         new TlsConfig.Trust(
             settings.get(TRUSTED_CA_FILE),
-            settings.get(TRUSTED_CA_FILE).isPresent() || settings.get(CLIENT_CERT_AUTH),
+            TlsFlags.CLIENTS.requiresCertificate(settings),
             settings.get(CLIENT_CRL_FILE),
             settings.get(CLIENT_CERT_ALLOWED_CN),
             settings.get(CLIENT_CERT_ALLOWED_HOSTNAME),
@@ -152,7 +142,7 @@ record TlsResolver(SettingValues settings) {
         Optional.empty(),
         new TlsConfig.Trust(
             settings.get(PEER_TRUSTED_CA_FILE),
-            settings.get(PEER_TRUSTED_CA_FILE).isPresent() || settings.get(PEER_CLIENT_CERT_AUTH),
+            TlsFlags.PEERS.requiresCertificate(settings),
             settings.get(PEER_CRL_FILE),
             settings.get(PEER_CERT_ALLOWED_CN),
             settings.get(PEER_CERT_ALLOWED_HOSTNAME),
