@@ -109,7 +109,7 @@ public final class Pem {
     if (lists.isEmpty()) {
       throw new CRLException("the file contains no revocation list");
     }
-    return lists;
+    return List.copyOf(lists);
   }
 
   /// Like [#certificates], for a CA bundle whose revocation lists nothing else would read.
