@@ -83,7 +83,7 @@ class MutatedBundleTest {
       } catch (GeneralSecurityException e) {
         assertThat(isHarmless).as("%s%n%s", description, e).isFalse();
         assertThat(e).as(description).hasMessageMatching("(?s)bundle: line \\d+: .+");
-        long line = Long.parseLong(e.getMessage().split("[ :]+", -1)[2]);
+        long line = Long.parseLong(String.valueOf(e.getMessage()).split("[ :]+", -1)[2]);
         assertThat(line).as(description).isGreaterThanOrEqualTo(firstLine);
       }
     }
