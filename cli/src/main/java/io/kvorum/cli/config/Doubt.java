@@ -5,6 +5,7 @@ import io.kvorum.server.config.Setting;
 import io.kvorum.server.config.SettingValues;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /// Something that the user wrote and that does not take effect, with a guess at what it means.
 ///
@@ -17,6 +18,8 @@ import java.util.Optional;
 /// @param value the value that was meant for `setting`, if that is known
 /// @param remedy what the user should do about it
 record Doubt(String subject, Setting<?> setting, Optional<String> value, String remedy) {
+  /// With such a character, a wrong name would look like the right one in the error.
+  private static final Pattern INVISIBLE = Pattern.compile("\\p{Cf}");
 
   /// Fails if ignoring one of `doubts` changes where the data is, or how it is protected.
   static void check(List<Doubt> doubts, SettingValues settings) throws InvalidFlagException {
@@ -27,8 +30,12 @@ record Doubt(String subject, Setting<?> setting, Optional<String> value, String 
     for (Doubt doubt : doubts) {
       Optional<String> lost = doubt.intendedEffect(settings).findMissingFrom(actual);
       if (lost.isPresent()) {
+        String subject =
+            INVISIBLE
+                .matcher(doubt.subject)
+                .replaceAll(it -> "<U+%04X>".formatted(it.group().codePointAt(0)));
         throw InvalidFlagException.invalid(
-            "ignoring %s would change %s; %s".formatted(doubt.subject, lost.get(), doubt.remedy));
+            "ignoring %s would change %s; %s".formatted(subject, lost.get(), doubt.remedy));
       }
     }
   }

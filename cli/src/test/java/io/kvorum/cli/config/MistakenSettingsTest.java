@@ -149,7 +149,7 @@ class MistakenSettingsTest {
   /// Asserts that a mistake with the setting `name` is reported as `written`.
   private static void assertJudged(CommandLine parsed, String name, String written) {
     if (name.matches(DECISIVE)) {
-      assertRefused(parsed, written, written);
+      assertRefused(parsed, written, written.replace("\uFEFF", "<U+FEFF>"));
     } else {
       assertThat(parsed).as("seed %d: %s", SEED, written).isInstanceOf(CommandLine.Run.class);
       assertThat(warnings((CommandLine.Run) parsed)).anyMatch(it -> it.contains(written));
