@@ -58,7 +58,9 @@ class LauncherErgonomicsIT {
     long memoryBytes =
         ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
     assumeTrue(memoryBytes >= 2L << 30);
-    Path file = Files.writeString(directory.resolve("member.yaml"), "max-request-bytes: 0x6400000");
+    Path file =
+        Files.writeString(
+            directory.resolve("member.yaml"), "{name: n1, max-request-bytes: 0x6400000}");
 
     String flags =
         Processes.run(

@@ -159,6 +159,11 @@ public final class ClusterMember implements AutoCloseable {
     addFlags(List.of(extraFlags));
   }
 
+  /// Removes a flag that was given as `name=value`, for all future starts.
+  public void removeFlag(String name) {
+    flags.removeIf(flag -> flag.startsWith(name + "="));
+  }
+
   /// Replaces the server command for all future starts, for example to upgrade the member.
   public void setCommand(List<String> command) {
     this.command = List.copyOf(command);

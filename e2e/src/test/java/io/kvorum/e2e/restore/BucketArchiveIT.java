@@ -499,7 +499,8 @@ class BucketArchiveIT {
     Cluster cluster = start(3, ARCHIVE);
     ClusterMember member = cluster.followers().getFirst();
 
-    member.restart("--archive=");
+    member.removeFlag("--archive");
+    member.restart();
     cluster.transferLeadership(member);
 
     assertThat(
