@@ -94,7 +94,7 @@ func TestOnlyTheRecoveryHasThePrivateKey(t *testing.T) {
 		t.Errorf("without the key: %s", said)
 	}
 	check(t, os.WriteFile(directory+"/identity", nil, 0o600))
-	if said := run(t, container, "HOSTNAME=blue-kvorum-1"); !strings.Contains(said, " --identity="+directory+"/identity ") {
+	if said := run(t, container, "HOSTNAME=blue-kvorum-1"); !strings.Contains(said, " --identity="+directory+"/identity\n") {
 		t.Errorf("with the key: %s", said)
 	}
 }
