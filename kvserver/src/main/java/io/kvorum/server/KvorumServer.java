@@ -13,7 +13,9 @@ import io.kvorum.raft.log.LogOptions;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.ConfigException;
+import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.SettingEntries;
 import io.kvorum.server.config.SettingValues;
 import io.kvorum.server.feature.Feature;
 import io.kvorum.server.feature.ServerExtension;
@@ -95,7 +97,12 @@ public final class KvorumServer implements AutoCloseable {
     this.hooks = builder.hooks;
     this.features = List.copyOf(builder.features);
     this.extensions = builder.features.stream().map(it -> it.configure(builder.settings)).toList();
-    this.comparedSettings = builder.settings.describeCompared();
+    this.comparedSettings = 
+        SettingEntries.of(
+            builder.settings,
+            extensions.stream()
+                .mapToInt(ServerExtension::neededFeatureLevel)
+                .reduce(FeatureLevel.INITIAL, Math::max));
     this.rpcs = new RpcTable(collect(builder.features, Feature::rpcs));
     logStart();
 

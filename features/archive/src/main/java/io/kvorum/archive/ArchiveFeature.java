@@ -9,6 +9,7 @@ import static io.kvorum.server.config.SettingType.LIST;
 import static io.kvorum.server.config.SettingType.TEXT;
 
 import io.kvorum.common.ErrorMessages;
+import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.server.config.Comparison;
 import io.kvorum.server.config.ConfigException;
 import io.kvorum.server.config.Setting;
@@ -137,6 +138,13 @@ public record ArchiveFeature(ArchiveProvider provider) implements Feature {
         return guardsBootstrap
             ? List.of(() -> findBackups(archive.orElseThrow().store()))
             : List.of();
+      }
+
+      @Override
+      public int neededFeatureLevel() {
+        return archive.flatMap(Archiver.Config::compression).isPresent()
+            ? FeatureLevel.COMPRESSED_BASES
+            : FeatureLevel.INITIAL;
       }
 
       @Override

@@ -6,17 +6,31 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.archive.ArchiveObject.Base;
 import io.kvorum.common.FileOperations;
+import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.server.RunningMember;
 import io.kvorum.server.feature.Feature;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ArchiveFeatureIT {
   private static final List<Feature> FEATURES =
       List.of(new ArchiveFeature(ArchiveProvider.BUILT_IN));
+  private static final List<Feature> COMPRESSING =
+      List.of(
+          new ArchiveFeature(
+              new ArchiveProvider() {
+                @Override
+                public Optional<Compression> compression() {
+                  return Optional.of(ArchivedStore.DEFLATE);
+                }
+              }));
+  private static final String LEVEL = "kvorum_cluster_feature_level";
 
   @TempDir private Path directory;
 
@@ -67,6 +81,42 @@ class ArchiveFeatureIT {
       assertThat(bases(copy)).containsAll(before);
       eventually(() -> assertThat(other.metric("kvorum_cluster_settings_mismatch")).isOne());
       assertThat(changed.metric("kvorum_archive_pruning_suspended")).isOne();
+    }
+  }
+
+  @Test
+  void featureLevel_newClusterLaterGetsACompressedArchive_risesOnlyThen() throws Exception {
+    String backups = directory.resolve("backups").toString();
+    List<RunningMember> cluster =
+        RunningMember.cluster(directory, 2, builder -> builder.features(COMPRESSING));
+    try (RunningMember changed = cluster.get(0);
+        RunningMember other = cluster.get(1)) {
+      assertThat(other.metric(LEVEL)).isEqualTo(FeatureLevel.INITIAL);
+      changed.stop();
+
+      changed.launch(builder -> builder.set("archive", backups));
+      other.becomeLeader();
+
+      eventually(() -> assertThat(other.metric(LEVEL)).isEqualTo(FeatureLevel.COMPRESSED_BASES));
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 1", "true, 2"})
+  void featureLevel_newClusterWithAnArchive_isTheOneThatItsBasesNeed(boolean compresses, int level)
+      throws Exception {
+    Path backups = directory.resolve("backups");
+    try (var member =
+        new RunningMember(
+            directory,
+            builder ->
+                builder
+                    .features(compresses ? COMPRESSING : FEATURES)
+                    .set("archive", backups.toString()))) {
+      eventually(() -> assertThat(bases(backups)).isNotEmpty());
+
+      assertThat(member.metric(LEVEL)).isEqualTo(level);
+      assertThat(bases(backups).getFirst().content().isCompressed()).isEqualTo(compresses);
     }
   }
 

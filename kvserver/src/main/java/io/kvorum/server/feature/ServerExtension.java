@@ -2,6 +2,7 @@ package io.kvorum.server.feature;
 
 import io.grpc.ServerStreamTracer;
 import io.kvorum.raft.log.LogOptions;
+import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.data.DataDirectoryException;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.http.StaticSite;
@@ -30,6 +31,12 @@ public interface ServerExtension {
   /// Returns the checks that keep an empty data directory from bootstrapping a cluster again.
   default List<BootstrapGuard.Probe> bootstrapProbes() {
     return List.of();
+  }
+
+  /// Returns the [FeatureLevel] that the feature needs with these settings. The cluster reaches it
+  /// only once all members support it, so the feature must check before it relies on it.
+  default int neededFeatureLevel() {
+    return FeatureLevel.INITIAL;
   }
 
   /// Runs before each member opens the data directory. It may block until it is interrupted.

@@ -1,12 +1,14 @@
 package io.kvorum.server.health;
 
 import io.kvorum.replica.proto.storage.Member;
-import io.kvorum.replica.proto.storage.PublishedSetting;
 import io.kvorum.server.config.Setting;
+import io.kvorum.server.config.SettingEntries;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -28,20 +30,25 @@ public record SettingsComparison(List<Member> members) {
     }
   }
 
-  /// Returns the differences in the order of the settings' names. A member does not count for a
-  /// setting that it has not published, such as one that its release lacks.
+  /// Returns the differences in the order of the settings' names. The members agree on a setting
+  /// if they all have the same value, or if each has the default of its release. A member does not
+  /// count for a setting that it has not published, such as one that its release lacks.
   public List<Difference> differences() {
     Map<String, NavigableMap<String, List<String>>> bySetting = new TreeMap<>();
+    Set<String> overridden = new HashSet<>();
     for (Member member : members) {
-      for (PublishedSetting setting : member.getSettingsList()) {
+      for (SettingEntries.Value setting : SettingEntries.read(member)) {
         bySetting
-            .computeIfAbsent(setting.getName(), name -> new TreeMap<>())
-            .computeIfAbsent(setting.getValue(), value -> new ArrayList<>())
+            .computeIfAbsent(setting.name(), name -> new TreeMap<>())
+            .computeIfAbsent(setting.description(), value -> new ArrayList<>())
             .add(member.getName());
+        if (!setting.isDefault()) {
+          overridden.add(setting.name());
+        }
       }
     }
     return bySetting.entrySet().stream()
-        .filter(it -> it.getValue().size() > 1)
+        .filter(it -> it.getValue().size() > 1 && overridden.contains(it.getKey()))
         .map(it -> new Difference(it.getKey(), it.getValue()))
         .toList();
   }

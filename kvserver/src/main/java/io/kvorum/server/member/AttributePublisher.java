@@ -11,6 +11,7 @@ import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.command.MemberAttributes;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.server.config.MemberConfig;
+import io.kvorum.server.config.SettingEntries;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.NavigableMap;
@@ -61,12 +62,12 @@ public final class AttributePublisher {
 
   /// Starts publishing the member's attributes.
   ///
-  /// @param settings the descriptions of the settings that the members compare, by name
+  /// @param settings the member's [SettingEntries]
   /// @return a future that completes once this member has applied its attributes, or fails with
   ///   [StartupException] if the member stops first
   public CompletableFuture<Void> publish(NavigableMap<String, String> settings) {
     MemberAttributes.Builder attributes = MemberAttributes.newBuilder();
-    settings.forEach(
+    SettingEntries.adaptTo(cluster.get().membership().getMembersList(), settings).forEach(
         (name, value) -> attributes.addSettingsBuilder().setName(name).setValue(value));
     submit(
         LogCommand.newBuilder()
@@ -81,19 +82,20 @@ public final class AttributePublisher {
     return published;
   }
 
-  /// Proposes a cluster version, with this binary's feature level, if the cluster has none yet.
-  /// After an upgrade, the leader raises both.
+  /// Proposes a cluster version, with the feature level that is needed so far, if the cluster has
+  /// none yet. From then on, the leader raises both.
   private void proposeVersionIfAbsent() {
     if (cluster.get().version().isPresent()) {
       published.complete(null);
       return;
     }
+    int level = Math.min(FeatureLevel.neededBy(cluster.get().membership()), FeatureLevel.latest());
     submit(
         LogCommand.newBuilder()
             .setClusterVersion(
                 ClusterVersion.newBuilder()
                     .setVersion(config.reportedMinorVersion())
-                    .setFeatureLevel(FeatureLevel.latest())),
+                    .setFeatureLevel(level)),
         () -> published.complete(null));
   }
 

@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
 
 /// Upgrades the cluster version and feature level (spec/operations.md §5.11, decision 17). The
 /// leader does so once every member reports support for them, so the cluster is not upgraded while
-/// a member is down or too old to respond.
+/// a member is down or too old to respond. The level rises no further than some member
+/// [needs][FeatureLevel#neededBy].
 ///
 /// Thread-safe, but [#tick] must be called from a single thread.
 public final class ClusterVersionMonitor {
@@ -70,9 +71,10 @@ public final class ClusterVersionMonitor {
   /// up to date or a member has not responded.
   ///
   /// @param current the cluster's current version and feature level
+  /// @param neededLevel the highest level that any member needs
   /// @param members the version supported by each member; empty for a member that has not responded
   static Optional<ClusterVersion> upgradeTarget(
-      ClusterVersion current, Collection<Optional<PeerVersionResponse>> members) {
+      ClusterVersion current, int neededLevel, Collection<Optional<PeerVersionResponse>> members) {
     if (members.stream().anyMatch(Optional::isEmpty)) {
       return Optional.empty();
     }
@@ -80,8 +82,7 @@ public final class ClusterVersionMonitor {
     int level =
         memberVersions.stream()
             .mapToInt(PeerVersionResponse::getFeatureLevel)
-            .min()
-            .orElse(FeatureLevel.INITIAL);
+            .reduce(neededLevel, Math::min);
     List<Optional<ApiVersion>> versions =
         memberVersions.stream().map(member -> ApiVersion.parse(member.getVersion())).toList();
     if (versions.stream().anyMatch(Optional::isEmpty)) {
@@ -99,14 +100,20 @@ public final class ClusterVersionMonitor {
     return next.build().equals(current) ? Optional.empty() : Optional.of(next.build());
   }
 
-  /// Polls the peers for their versions if this member is the leader and supports a higher version
-  /// or feature level than the cluster currently uses. Called a few times per second.
-  public void tick(long nowNanos) {
+  private Optional<ClusterVersion> upgradeTarget(List<Optional<PeerVersionResponse>> members) {
     ClusterState state = cluster.get();
-    if (state.version().isEmpty()
-        || nowNanos - lastPollNanos < POLL_INTERVAL.toNanos()
+    return state
+        .version()
+        .flatMap(
+            current -> upgradeTarget(current, FeatureLevel.neededBy(state.membership()), members));
+  }
+
+  /// Polls the peers for their versions if this member is the leader, and would upgrade the
+  /// cluster if they all ran its build. Called a few times per second.
+  public void tick(long nowNanos) {
+    if (nowNanos - lastPollNanos < POLL_INTERVAL.toNanos()
         || status.get().role() != RoleKind.LEADER
-        || upgradeTarget(state.version().get(), List.of(Optional.of(localVersion))).isEmpty()
+        || upgradeTarget(List.of(Optional.of(localVersion))).isEmpty()
         || !isPolling.compareAndSet(false, true)) {
       return;
     }
@@ -118,11 +125,7 @@ public final class ClusterVersionMonitor {
   }
 
   private void maybeUpgrade(List<PeerBroadcaster.MemberResponse<PeerVersionResponse>> members) {
-    var versions = members.stream().map(PeerBroadcaster.MemberResponse::response).toList();
-    cluster
-        .get()
-        .version()
-        .flatMap(current -> upgradeTarget(current, versions))
+    upgradeTarget(members.stream().map(PeerBroadcaster.MemberResponse::response).toList())
         .ifPresent(this::propose);
   }
 

@@ -29,15 +29,26 @@ class ClusterVersionMonitorTest {
   void allMembersSupportMore_isRaisedToCommonMaximum() {
     assertThat(
             ClusterVersionMonitor.upgradeTarget(
-                CURRENT, List.of(reports("3.10.1", 3), reports("3.9.4", 2), reports("3.9.0", 4))))
+                CURRENT, 9, List.of(reports("3.10.1", 3), reports("3.9.4", 2), reports("3.9.0", 4))))
         .contains(clusterVersion("3.9.0", 2));
+  }
+
+  @Test
+  void allMembersSupportMoreThanIsNeeded_levelRisesOnlyThatFar() {
+    var members = List.of(reports("3.7.0", 4), reports("3.7.0", 4));
+
+    assertThat(ClusterVersionMonitor.upgradeTarget(CURRENT, 1, members)).isEmpty();
+    assertThat(ClusterVersionMonitor.upgradeTarget(CURRENT, 3, members))
+        .contains(clusterVersion("3.7.0", 3));
+    assertThat(ClusterVersionMonitor.upgradeTarget(clusterVersion("3.7.0", 2), 1, members))
+        .isEmpty();
   }
 
   @Test
   void oneMemberAtCurrentVersion_isNotRaised() {
     assertThat(
             ClusterVersionMonitor.upgradeTarget(
-                CURRENT, List.of(reports("3.8.0", 2), reports("3.7.9", 1))))
+                CURRENT, 9, List.of(reports("3.8.0", 2), reports("3.7.9", 1))))
         .isEmpty();
   }
 
@@ -45,11 +56,11 @@ class ClusterVersionMonitorTest {
   void oneMemberUnresponsive_isNotRaised() {
     assertThat(
             ClusterVersionMonitor.upgradeTarget(
-                CURRENT, List.of(reports("3.8.0", 2), Optional.empty())))
+                CURRENT, 9, List.of(reports("3.8.0", 2), Optional.empty())))
         .isEmpty();
     assertThat(
             ClusterVersionMonitor.upgradeTarget(
-                CURRENT, List.of(reports("3.8.0", 2), reports("newest", 2))))
+                CURRENT, 9, List.of(reports("3.8.0", 2), reports("newest", 2))))
         .isEmpty();
   }
 
@@ -57,11 +68,11 @@ class ClusterVersionMonitorTest {
   void oneMemberSupportsLess_isNotLowered() {
     assertThat(
             ClusterVersionMonitor.upgradeTarget(
-                CURRENT, List.of(reports("3.8.0", 2), reports("3.6.0", 1))))
+                CURRENT, 9, List.of(reports("3.8.0", 2), reports("3.6.0", 1))))
         .isEmpty();
     assertThat(
             ClusterVersionMonitor.upgradeTarget(
-                CURRENT, List.of(reports("3.8.0", 2), reports("3.6.0", 2))))
+                CURRENT, 9, List.of(reports("3.8.0", 2), reports("3.6.0", 2))))
         .contains(clusterVersion("3.7.0", 2));
   }
 }
