@@ -10,10 +10,10 @@ import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.grpc.ServerStreamTracer;
 import io.kvorum.common.PortReservations;
 import io.kvorum.raft.log.LogOptions;
+import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.maintenance.AutomaticActions;
 import io.kvorum.replica.membership.ListenUrl;
 import io.kvorum.server.config.ConfigException;
-import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.config.SettingEntries;
 import io.kvorum.server.config.SettingValues;
@@ -97,7 +97,7 @@ public final class KvorumServer implements AutoCloseable {
     this.hooks = builder.hooks;
     this.features = List.copyOf(builder.features);
     this.extensions = builder.features.stream().map(it -> it.configure(builder.settings)).toList();
-    this.comparedSettings = 
+    this.comparedSettings =
         SettingEntries.of(
             builder.settings,
             extensions.stream()

@@ -21,9 +21,9 @@ import java.util.TreeMap;
 ///
 /// Releases up to 2ca6b171f publish no marks. They take every entry for a setting, and compare it
 /// among the members that have it, so they see no difference in the entries that they do not know.
-/// But they would see one between their own default and a changed one. A member therefore
-/// [repeats their default][#adaptTo] in the setting's entry, and its true description is then the
-/// one in the mark.
+/// But they would see one between their own default and a changed one. A member therefore [repeats
+/// their default][#adaptTo] in the setting's entry, and its true description is then the one in the
+/// mark.
 public final class SettingEntries {
   private static final String MARK_PREFIX = "default ";
 

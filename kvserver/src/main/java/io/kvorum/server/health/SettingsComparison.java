@@ -30,8 +30,8 @@ public record SettingsComparison(List<Member> members) {
     }
   }
 
-  /// Returns the differences in the order of the settings' names. The members agree on a setting
-  /// if they all have the same value, or if each has the default of its release. A member does not
+  /// Returns the differences in the order of the settings' names. The members agree on a setting if
+  /// they all have the same value, or if each has the default of its release. A member does not
   /// count for a setting that it has not published, such as one that its release lacks.
   public List<Difference> differences() {
     Map<String, NavigableMap<String, List<String>>> bySetting = new TreeMap<>();

@@ -67,8 +67,8 @@ public final class AttributePublisher {
   ///   [StartupException] if the member stops first
   public CompletableFuture<Void> publish(NavigableMap<String, String> settings) {
     MemberAttributes.Builder attributes = MemberAttributes.newBuilder();
-    SettingEntries.adaptTo(cluster.get().membership().getMembersList(), settings).forEach(
-        (name, value) -> attributes.addSettingsBuilder().setName(name).setValue(value));
+    SettingEntries.adaptTo(cluster.get().membership().getMembersList(), settings)
+        .forEach((name, value) -> attributes.addSettingsBuilder().setName(name).setValue(value));
     submit(
         LogCommand.newBuilder()
             .setMemberAttributes(

@@ -108,8 +108,8 @@ public final class ClusterVersionMonitor {
             current -> upgradeTarget(current, FeatureLevel.neededBy(state.membership()), members));
   }
 
-  /// Polls the peers for their versions if this member is the leader, and would upgrade the
-  /// cluster if they all ran its build. Called a few times per second.
+  /// Polls the peers for their versions if this member is the leader, and would upgrade the cluster
+  /// if they all ran its build. Called a few times per second.
   public void tick(long nowNanos) {
     if (nowNanos - lastPollNanos < POLL_INTERVAL.toNanos()
         || status.get().role() != RoleKind.LEADER

@@ -29,7 +29,9 @@ class ClusterVersionMonitorTest {
   void allMembersSupportMore_isRaisedToCommonMaximum() {
     assertThat(
             ClusterVersionMonitor.upgradeTarget(
-                CURRENT, 9, List.of(reports("3.10.1", 3), reports("3.9.4", 2), reports("3.9.0", 4))))
+                CURRENT,
+                9,
+                List.of(reports("3.10.1", 3), reports("3.9.4", 2), reports("3.9.0", 4))))
         .contains(clusterVersion("3.9.0", 2));
   }
 
