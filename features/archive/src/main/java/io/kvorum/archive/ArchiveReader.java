@@ -19,12 +19,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /// Builds a store from the objects of a [Timeline.Plan]. It changes nothing in the archive. Not
 /// thread-safe.
@@ -55,7 +60,7 @@ public final class ArchiveReader {
   }
 
   /// Builds a store by loading the plan's base and replaying its segments, and returns it open. If
-  /// the base is missing or damaged, this warns the listener, and plans again without it. The
+  /// an object is missing or damaged, this warns the listener, and plans again without it. The
   /// calling thread becomes the store's `apply` thread, and the store's applied index is 0.
   ///
   /// @throws ArchiveException if a required object is unusable, or if there is no key for it
@@ -76,7 +81,7 @@ public final class ArchiveReader {
   public record Target(Path directory, StoreOptions options, Path scratch, boolean keepsHistory) {}
 
   /// A restored store, and the plan that it was built with. That differs from the requested plan if
-  /// a base was damaged.
+  /// an object was damaged.
   public record Restored(MvccStore store, Timeline.Plan plan) {}
 
   private Restored restoreWithFallback(
@@ -97,11 +102,11 @@ public final class ArchiveReader {
             damage.getMessage() + "; using the base at revision " + plan.base().revision());
         continue;
       }
-      return new Restored(build(plan, base, target, listener), plan);
+      return build(plan, base, target, listener);
     }
   }
 
-  private MvccStore build(Timeline.Plan plan, Path baseFile, Target target, Listener listener)
+  private Restored build(Timeline.Plan plan, Path baseFile, Target target, Listener listener)
       throws IOException {
     Base base = plan.base();
     MvccStore restored;
@@ -130,10 +135,10 @@ public final class ArchiveReader {
       Files.delete(baseFile);
       SegmentReplayer replayer =
           new SegmentReplayer(restored, plan, baseIndex, target.keepsHistory());
-      replay(plan, replayer, requireNonNull(baseFile.getParent()), listener);
+      Timeline.Plan used = replay(plan, replayer, requireNonNull(baseFile.getParent()), listener);
       replayer.finish();
       StoreRestorer.recreateMissingLeases(restored, BackupRestore.RESTORED_ENTRY_ID.index());
-      return restored;
+      return new Restored(restored, used);
     } catch (Throwable failure) {
       restored.closeWithoutFlush();
       throw failure;
@@ -154,40 +159,88 @@ public final class ArchiveReader {
         .orElseGet(() -> new ArchiveException(problem));
   }
 
-  /// Applies the plan's segments in order, while the next few are being downloaded.
-  private void replay(Timeline.Plan plan, SegmentReplayer replayer, Path scratch, Listener listener)
+  /// Applies the plan's segments. If one cannot be downloaded intact, the replay goes on with any
+  /// others that have the same changes.
+  ///
+  /// @return the plan that was followed in the end
+  private Timeline.Plan replay(
+      Timeline.Plan first, SegmentReplayer replayer, Path scratch, Listener listener)
       throws IOException {
-    long bytes = plan.base().content().rawBytes();
-    Iterator<Segment> remaining = plan.segments().iterator();
+    Set<Segment> applied = new HashSet<>();
+    AtomicLong bytes = new AtomicLong(first.base().content().rawBytes());
+    long totalBytes = first.bytes();
+    Consumer<Segment> onApplied =
+        segment -> {
+          applied.add(segment);
+          listener.onProgress(Math.min(totalBytes, bytes.addAndGet(segment.content().rawBytes())));
+        };
+    Timeline.Plan plan = first;
+    while (true) {
+      List<Segment> remaining =
+          plan.segments().stream()
+              .filter(it -> !applied.contains(it) && it.revision() >= replayer.revision())
+              .toList();
+      Optional<Damage> damage = replayUntilDamage(plan, remaining, replayer, scratch, onApplied);
+      if (damage.isEmpty()) {
+        return plan;
+      }
+      plan = plan.avoiding(damage.get().segment()).orElseThrow(() -> damage.get().toError(first));
+      listener.onWarning(damage.get().message() + "; using other segments with the same changes");
+    }
+  }
+
+  private record Damage(Segment segment, String message) {
+    Damage(Segment segment, DamageException cause) {
+      this(segment, String.valueOf(cause.getMessage()));
+    }
+
+    /// Suggests the revision before the segment. One that starts a chain is needed for the very
+    /// revision that it starts from, so the suggestion is then one lower.
+    ArchiveException toError(Timeline.Plan plan) {
+      boolean isEmptyChainStart =
+          segment.afterRevision() == segment.revision() && !segment.isMetadataOnly();
+      long lastGood = isEmptyChainStart ? segment.afterRevision() - 1 : segment.afterRevision();
+      return isEmptyChainStart && lastGood < plan.base().revision()
+          ? new ArchiveException(message)
+          : new ArchiveException(message, Math.max(plan.base().revision(), lastGood));
+    }
+  }
+
+  /// Applies segments in order, while the next few are being downloaded. It stops before one that
+  /// is missing or fails its checksum, and returns that. Damage that shows only in the records is
+  /// an error, because some of them may have been applied.
+  private Optional<Damage> replayUntilDamage(
+      Timeline.Plan plan,
+      List<Segment> segments,
+      SegmentReplayer replayer,
+      Path scratch,
+      Consumer<Segment> onApplied)
+      throws IOException {
+    Iterator<Segment> remaining = segments.iterator();
     Deque<Future<Path>> downloads = new ArrayDeque<>();
     try (ExecutorService threads =
         Executors.newThreadPerTaskExecutor(Threads.factory("download"))) {
-      for (Segment segment : plan.segments()) {
+      for (Segment segment : segments) {
         while (remaining.hasNext() && downloads.size() < PREFETCHED_SEGMENTS) {
           Segment next = remaining.next();
           downloads.add(threads.submit(() -> downloader.fetch(plan.timeline(), next, scratch)));
         }
+        Path file;
         try {
-          Path file = await(downloads.remove());
-          try (SegmentDecoder records = downloader.open(plan.timeline(), segment, file)) {
-            replayer.apply(segment, records);
-          }
-          Files.delete(file);
+          file = await(downloads.remove());
         } catch (DamageException e) {
-          // Suggest the revision before the damaged segment. One that starts a chain is needed for
-          // the very revision that it starts from, so the suggestion is one lower.
-          boolean isEmptyChainStart =
-              segment.afterRevision() == segment.revision() && !segment.isMetadataOnly();
-          long lastGood = isEmptyChainStart ? segment.afterRevision() - 1 : segment.afterRevision();
-          throw isEmptyChainStart && lastGood < plan.base().revision()
-              ? new ArchiveException(String.valueOf(e.getMessage()))
-              : new ArchiveException(
-                  String.valueOf(e.getMessage()), Math.max(plan.base().revision(), lastGood));
+          return Optional.of(new Damage(segment, e));
         }
-        bytes += segment.content().rawBytes();
-        listener.onProgress(bytes);
+        try (SegmentDecoder records = downloader.open(plan.timeline(), segment, file)) {
+          replayer.apply(segment, records);
+        } catch (DamageException e) {
+          throw new Damage(segment, e).toError(plan);
+        }
+        Files.delete(file);
+        onApplied.accept(segment);
       }
     }
+    return Optional.empty();
   }
 
   private static Path await(Future<Path> download) throws IOException {

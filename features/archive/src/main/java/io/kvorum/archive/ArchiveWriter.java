@@ -20,6 +20,7 @@ import org.slf4j.LoggerFactory;
 /// an operator may have deleted an earlier object. The writer therefore lists its timeline
 /// regularly, and plans a restore from that listing, as the restore command would. If no plan
 /// reaches the latest object, the timeline needs a *repair*, which is a new base ahead of schedule.
+/// So it does if the [Scrubber] finds that an object in that plan is damaged.
 ///
 /// ```
 /// idle ── becomes the writer ──▶ select a timeline ──▶ write segments ◀──▶ list and check
@@ -46,6 +47,7 @@ final class ArchiveWriter {
   private final WorkRunner runner;
   private final Pruner pruner;
   private final BasePacer pacer;
+  private final Scrubber scrubber;
 
   /// Each kind of work has its own schedule and maximum backoff. Uploads are retried soonest,
   /// because every delay adds to the writes that a restore would lose. Bases and prunes back off
@@ -97,6 +99,10 @@ final class ArchiveWriter {
     /// Whether the latest point cannot be restored until there is a new base.
     boolean needsRepair;
 
+    /// Whether the newest base has disappeared since this session last wrote one. An earlier base
+    /// may still lead to the latest point, but can be the only one that is left.
+    boolean hasLostBase;
+
     Session(TimelineWriter timeline, Timeline recent) {
       this.timeline = timeline;
       this.segments = resumeSegments(timeline, recent);
@@ -111,6 +117,7 @@ final class ArchiveWriter {
     this.runner = new WorkRunner(sources.nanoClock(), sources.executor());
     this.pruner = new Pruner(config, sources, ages, runner, prunes);
     this.pacer = new BasePacer(config.schedule(), sources);
+    this.scrubber = new Scrubber(config.store(), sources.nanoClock(), sources.executor());
   }
 
   /// Returns a writer that continues from the last segment in a listing, or starts a chain if there
@@ -123,6 +130,12 @@ final class ArchiveWriter {
   void write() {
     ages.saveIfDue(now());
     runner.finishBackgroundWork();
+    scrubber
+        .poll()
+        .ifPresent(path -> {
+          onGap(path + " is damaged");
+          listings.expedite();
+        });
     runner.runIfDue(listings, () -> session.isPresent() ? check(session.get()) : select());
     session.ifPresent(current -> {
       if (config.interval().isPositive()) {
@@ -297,7 +310,12 @@ final class ArchiveWriter {
       endSession();
       return Duration.ZERO;
     }
-    if (recent.lastIndex() < current.index
+    boolean isBaseLost =
+        current.base.filter(it -> !recent.bases().contains(it)).isPresent()
+            && recent.objects().size() < TimelineWriter.MAX_LISTED;
+    current.hasLostBase |= isBaseLost;
+    if (isBaseLost
+        || recent.lastIndex() < current.index
         || (current.verifiedNanos.isPresent() && isBroken(recent))) {
       onGap("objects have been deleted, truncated, or moved to cold storage");
     }
@@ -323,18 +341,19 @@ final class ArchiveWriter {
   ///
   /// The timeline counts as restorable only if every object in the plan is encrypted to this
   /// member's recipients. A change of `--archive-recipients` therefore leads to a new base, after
-  /// which the new key is enough for a restore.
+  /// which the new key is enough for a restore. So does a damaged object in the plan.
   private void onListing(Session current, Timeline recent) {
     Optional<Timeline.Plan> latest = recent.planLatest();
-    current.changes =
-        BaseSchedule.Changes.of(latest.map(Timeline.Plan::segments).orElse(List.of()));
+    scrubber.onListing(recent, latest);
+    current.changes = latest.map(BaseSchedule.Changes::of).orElse(BaseSchedule.Changes.NONE);
     current.checkInterval = config.schedule().checkInterval(current.changes);
     boolean isRestorable =
         latest
             .filter(plan -> plan.contents().allMatch(it -> it.keyId().equals(config.keyId())))
+            .filter(scrubber::isIntact)
             .isPresent();
     current.verifiedNanos = isRestorable ? OptionalLong.of(now()) : OptionalLong.empty();
-    current.needsRepair = !isRestorable;
+    current.needsRepair = !isRestorable || current.hasLostBase;
     Optional<Base> newest = recent.bases().reversed().stream().findFirst();
     if (isRestorable && !newest.equals(current.base)) {
       // The new base may be one whose upload was reported as failed, although it arrived.
@@ -343,7 +362,7 @@ final class ArchiveWriter {
     }
     current.base = newest;
     current.index = recent.lastIndex();
-    pruner.onListing(current.timeline, recent);
+    pruner.onListing(current.timeline, scrubber.markDamage(recent));
   }
 
   /// Uploads the next segment, if anything has changed, and returns whether the segments have
@@ -409,6 +428,7 @@ final class ArchiveWriter {
     ages.onWritten(base, now());
     ages.save(now());
     current.needsRepair = false;
+    current.hasLostBase = false;
     current.base = Optional.of(base);
     current.writtenBase = Optional.of(base);
     current.index = Math.max(current.index, base.position().index());
@@ -424,6 +444,7 @@ final class ArchiveWriter {
             new Archiver.Progress(
                 it.timeline.directory(),
                 it.segments.last().map(Segment::revision),
+                it.segments.neededRevision(),
                 it.base,
                 it.verifiedNanos,
                 !listings.error().isEmpty(),

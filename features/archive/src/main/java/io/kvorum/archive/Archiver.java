@@ -109,7 +109,8 @@ final class Archiver {
   /// @param featureLevel supplies the cluster's, which decides what older members can read
   /// @param tempDirectory a private directory that is emptied on every startup
   /// @param agesFile where [BaseAges] are kept across restarts
-  /// @param executor must be able to run two tasks at once: a step, and a base backup or a pruning
+  /// @param executor must be able to run three tasks at once: a step, the [Scrubber], and a base
+  ///   backup or a pruning
   record Sources(
       MvccStore store,
       OnlineBackupSource backups,
@@ -153,6 +154,7 @@ final class Archiver {
   /// How far a timeline has been written and checked.
   ///
   /// @param revision the last revision in the segments
+  /// @param neededRevision see [SegmentWriter#neededRevision]
   /// @param base the newest base
   /// @param verifiedNanos when the timeline was last listed, or empty if that listing showed that
   ///   the latest point cannot be restored
@@ -162,6 +164,7 @@ final class Archiver {
   record Progress(
       String timeline,
       Optional<Long> revision,
+      Optional<Long> neededRevision,
       Optional<Base> base,
       OptionalLong verifiedNanos,
       boolean hasListingFailed,
@@ -188,10 +191,13 @@ final class Archiver {
     writerSinceNanos =
         isWriter ? OptionalLong.of(writerSinceNanos.orElse(nowNanos)) : OptionalLong.empty();
     hasLostWriterRole |= !isWriter;
-    // Segments are read from the history, so ask the store to keep what is not archived yet.
+    // Segments are read from the history, so ask the store to keep what is still to be read.
     if (config.interval().isPositive()) {
       Optional<Long> archived = writerState.progress().flatMap(Progress::revision);
-      archived.ifPresent(sources.store().undoWindow()::hold);
+      writerState
+          .progress()
+          .flatMap(Progress::neededRevision)
+          .ifPresent(sources.store().undoWindow()::hold);
       // A snapshot's receiver may have to continue a bucket from here, but its own directory from
       // any earlier revision.
       sources

@@ -30,15 +30,31 @@ record BaseSchedule(Duration minInterval, Duration maxInterval, long smallBytes)
 
   private static final int MIN_CHECKS_PER_BASE = 4;
 
-  /// The segments that a restore would replay after the newest base.
+  /// What follows the newest base.
   ///
-  /// @param bytes their size before compression
+  /// @param segments how many segments a listing has to cover, including those that were merged
+  /// @param bytes the size of those that a restore would replay, before compression
   record Changes(int segments, long bytes) {
     static final Changes NONE = new Changes(0, 0);
 
-    static Changes of(List<Segment> chain) {
+    static Changes of(Timeline.Plan latest) {
+      long listed =
+          latest.timeline().segments().stream()
+              .filter(it -> it.position().index() > latest.base().position().index())
+              .count();
       return new Changes(
-          chain.size(), chain.stream().mapToLong(it -> it.content().rawBytes()).sum());
+          (int) listed,
+          latest.segments().stream().mapToLong(it -> bytesAfter(latest.base(), it)).sum());
+    }
+
+    /// Estimates by its revisions how much of a segment is not in the base yet.
+    private static long bytesAfter(Base base, Segment segment) {
+      long bytes = segment.content().rawBytes();
+      if (segment.afterRevision() >= base.revision()) {
+        return bytes;
+      }
+      double later = Math.max(0, segment.revision() - base.revision());
+      return (long) (bytes * later / Math.max(1, segment.revision() - segment.afterRevision()));
     }
   }
 

@@ -32,7 +32,7 @@ final class SegmentEncoder {
   /// backlog after an outage into uploads that succeed or fail separately. A much larger one would
   /// make each retry expensive, and a much smaller one would multiply the objects to list and
   /// download.
-  private static final long MAX_SEGMENT_BYTES = 32L << 20;
+  static final long MAX_SEGMENT_BYTES = 32L << 20;
 
   /// A revision that exceeds this size continues in another record. A record is held in memory, and
   /// one revision, such as the deletion of a large range, can be larger than the heap.

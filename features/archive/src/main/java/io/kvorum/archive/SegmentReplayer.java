@@ -35,6 +35,10 @@ final class SegmentReplayer {
   /// spans several records, and is applied as a whole when the last one arrives.
   private long stagedChunks;
 
+  /// The store's revision before the current segment. That segment can overlap the base, or the
+  /// ones that were applied before a restore had to change to a merged one.
+  private long startRevision;
+
   /// @param baseIndex the last log entry in the base. State records up to that index are skipped,
   ///   because the base is at least as recent
   /// @param keepsHistory true to skip the compactions that the state records report
@@ -46,11 +50,12 @@ final class SegmentReplayer {
     this.batch = store.newBatch();
   }
 
-  /// Applies the records of a segment that lie between the base and the plan's revision.
+  /// Applies the records of a segment that lie between the store's revision and the plan's.
   ///
   /// @throws DamageException if the records are not those of that segment, or contradict the store
   void apply(Segment segment, SegmentDecoder records) throws IOException {
     checkHeader(segment, records.next());
+    startRevision = revision();
     for (var record = records.next(); record != null; record = records.next()) {
       if (record.hasRevision()) {
         apply(segment, record.getRevision());
@@ -62,6 +67,11 @@ final class SegmentReplayer {
     if (store.currentRevision() < Math.min(segment.revision(), plan.revision())) {
       throw damage(segment, "is misplaced: it ends at revision " + store.currentRevision());
     }
+  }
+
+  /// Returns the revision that the store has reached.
+  long revision() {
+    return store.currentRevision();
   }
 
   /// Closes the batch, so that the store can be written again.
@@ -90,7 +100,7 @@ final class SegmentReplayer {
   private void apply(Segment segment, SegmentRecord.Revision changes) throws IOException {
     long revision =
         changes.getEventsCount() == 0 ? 0 : changes.getEvents(0).getKv().getModRevision();
-    if (revision <= plan.base().revision() || revision > plan.revision()) {
+    if (revision <= startRevision || revision > plan.revision()) {
       return;
     }
     StagedEvents staged = new StagedEvents(batch, stagedChunks);

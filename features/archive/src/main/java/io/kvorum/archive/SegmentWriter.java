@@ -9,14 +9,45 @@ import io.kvorum.mvcc.RevisionOutOfRangeException;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /// Extends a timeline's chain of segments. Each call of [#write] reads the changes since the last
 /// segment from the store's history, encodes them into a temporary file, and uploads that. Not
 /// thread-safe.
+///
+/// **Merging.** With a segment per second, a day's chain would have 86,400 links. A restore would
+/// make a request for each, and the loss of any one would cut off all later writes. Every few
+/// minutes, the writer therefore writes the changes of that time once more, as one *merged*
+/// segment, and continues the chain from there. Here, each arrow points to a parent:
+///
+/// ```
+///       ┌─ s1 ◀─ s2 ◀─ s3    ┌─ s4 ◀─ s5 ◀─ s6
+///       ▼                    ▼
+///      s0 ◀───────────────── M1 ◀───────────── M2 ◀─ s7
+/// ```
+///
+/// A restore of the latest point follows the parents from `s7`, and reads only `M1`, `M2`, and
+/// `s7`. One that ends in `s5` reads `M1`, `s4`, and `s5`, and so has the leases and users of that
+/// second. A merged segment is an ordinary segment, so a reader needs to know nothing of this. It
+/// is encoded from the store's history, because a member cannot decrypt what it has uploaded.
+///
+/// `M1` and `s3` are encoded from the same snapshot of the store, and end in the same state. If
+/// either path to that state is damaged, a restore can [take the other][Timeline.Plan#avoiding].
 final class SegmentWriter implements AutoCloseable {
+  /// The time that a merged segment covers. A restore reads those of up to a day, and then the
+  /// small segments of up to this time. At one per second, this value makes the two counts about
+  /// equal, which minimizes their sum.
+  static final Duration MERGE_INTERVAL = Duration.ofMinutes(5);
+
+  /// The size at which segments are merged sooner. The next segment waits for the upload, so a much
+  /// larger one would add to the writes that a restore can lose.
+  private static final long MERGE_BYTES = SegmentEncoder.MAX_SEGMENT_BYTES / 2;
+
   private final TimelineWriter timeline;
   private final MvccStore store;
   private final InstantSource clock;
@@ -43,6 +74,26 @@ final class SegmentWriter implements AutoCloseable {
   /// bytes and name. Encoding it again could give its parent a second, different child.
   private Optional<Upload> pending = Optional.empty();
 
+  /// The merged segment that ends where the [#pending] one does. It gets only one attempt, so that
+  /// a link that is too poor for its size cannot hold up the small segments.
+  private Optional<Upload> merged = Optional.empty();
+
+  private Optional<Unmerged> unmerged = Optional.empty();
+
+  /// The segments that the next merged one will cover.
+  ///
+  /// @param parent the segment that precedes them
+  /// @param startNanos when the first of them was encoded
+  private record Unmerged(Segment parent, long startNanos, long rawBytes) {
+    Unmerged plus(Segment segment) {
+      return new Unmerged(parent, startNanos, rawBytes + segment.content().rawBytes());
+    }
+
+    boolean isOlderThan(Duration age, long nowNanos) {
+      return nowNanos - startNanos >= age.toNanos();
+    }
+  }
+
   /// @param metadata empty if the segment has no state record, because it was full before it
   ///   reached the current revision
   private record Upload(
@@ -60,6 +111,17 @@ final class SegmentWriter implements AutoCloseable {
     return last;
   }
 
+  /// Returns the revision after which this writer still has to read the store's history. Segments
+  /// are merged only along with a new revision, which an idle store may not get for days. It does
+  /// not keep compacted history that long for the sake of a merge.
+  Optional<Long> neededRevision() {
+    return unmerged
+        .filter(it -> !it.isOlderThan(MERGE_INTERVAL.multipliedBy(2), now()))
+        .map(Unmerged::parent)
+        .or(() -> last)
+        .map(Segment::revision);
+  }
+
   /// Makes the next state record list all leases and users, instead of the differences.
   ///
   /// Suppose that a lease is granted, a base is taken, and the lease is revoked, all between two
@@ -75,8 +137,9 @@ final class SegmentWriter implements AutoCloseable {
     requiredIndex = index;
   }
 
-  /// Uploads one segment, unless nothing has changed. If the store has already dropped the history
-  /// that follows the last segment, the new one starts a new chain at the current revision.
+  /// Uploads one segment, unless nothing has changed, and then any merged one that is due. If the
+  /// store has already dropped the history that follows the last segment, the new one starts a new
+  /// chain at the current revision.
   ///
   /// @return true if the archive now has everything that the store had at the start of this call,
   ///   and false if the caller should call again
@@ -95,7 +158,8 @@ final class SegmentWriter implements AutoCloseable {
         if (txn.isRebasing() || !hasChanged(txn)) {
           return !txn.isRebasing();
         }
-        pending = Optional.of(encode(txn));
+        pending = Optional.of(encodeNext(txn));
+        merged = mergeIfDue(txn, pending.get().segment());
       } catch (RevisionOutOfRangeException e) {
         return false; // the next call starts a new chain
       }
@@ -109,9 +173,16 @@ final class SegmentWriter implements AutoCloseable {
       }
       throw e;
     }
-    close();
-    last = Optional.of(upload.segment());
-    metadata = upload.metadata().or(() -> metadata);
+    try {
+      last = Optional.of(upload.segment());
+      metadata = upload.metadata().or(() -> metadata);
+      if (merged.isPresent()) {
+        timeline.put(merged.get().segment(), merged.get().file());
+        last = merged.map(Upload::segment);
+      }
+    } finally {
+      close();
+    }
     return !isRetry && upload.metadata().isPresent();
   }
 
@@ -138,20 +209,61 @@ final class SegmentWriter implements AutoCloseable {
     return false;
   }
 
-  private Upload encode(ReadTxn txn) throws IOException {
+  private Upload encodeNext(ReadTxn txn) throws IOException {
     Optional<Segment> parent = last.filter(segment -> segment.revision() >= txn.retainedRevision());
-    long after = parent.map(Segment::revision).orElse(txn.currentRevision());
     if (newBaseIndex.isPresent()) {
       newBaseIndex = OptionalLong.empty();
       metadata = Optional.empty();
     }
-    ObjectOutput file = timeline.newSegmentFile();
+    return encode(txn, parent, parent.flatMap(segment -> metadata), caughtUpMillis, "segment");
+  }
+
+  /// Counts `next` among the unmerged segments, and encodes all their changes if it is time.
+  ///
+  /// A metadata-only segment never ends a merge. The merged segment would end at the same revision
+  /// as an earlier one, but with other leases and users, which would make that point ambiguous.
+  ///
+  /// @param txn the snapshot that `next` was encoded from
+  private Optional<Upload> mergeIfDue(ReadTxn txn, Segment next) throws IOException {
+    if (next.startsChain()) {
+      unmerged = Optional.empty();
+      return Optional.empty();
+    }
+    Unmerged all = unmerged.orElseGet(() -> new Unmerged(last.orElseThrow(), now(), 0)).plus(next);
+    boolean isDue = all.rawBytes() >= MERGE_BYTES || all.isOlderThan(MERGE_INTERVAL, now());
+    if (!isDue || next.isMetadataOnly()) {
+      unmerged = Optional.of(all);
+      return Optional.empty();
+    }
+    unmerged = Optional.empty();
+    boolean canMerge =
+        !all.parent().equals(last.orElseThrow())
+            && all.rawBytes() < SegmentEncoder.MAX_SEGMENT_BYTES
+            && all.parent().revision() >= txn.retainedRevision();
+    // It lists all leases and users, because a restore can start from a base in its middle.
+    return canMerge
+        ? Optional.of(encode(txn, Optional.of(all.parent()), Optional.empty(), 0, "merged"))
+        : Optional.empty();
+  }
+
+  /// @param parent empty to start a chain
+  /// @param previous the leases and users to write the differences from, or empty to write all
+  /// @param sinceMillis see [Start#timeMillis]
+  private Upload encode(
+      ReadTxn txn,
+      Optional<Segment> parent,
+      Optional<SegmentEncoder.Metadata> previous,
+      long sinceMillis,
+      String fileName)
+      throws IOException {
+    long after = parent.map(Segment::revision).orElse(txn.currentRevision());
+    ObjectOutput file = timeline.newSegmentFile(fileName);
     try {
       SegmentEncoder encoder = new SegmentEncoder(file.stream(), txn);
       long revision = encoder.writeRevisions(timeline.sources().incarnation().toString(), after);
       Optional<SegmentEncoder.Metadata> written =
           revision == txn.currentRevision()
-              ? Optional.of(encoder.writeState(parent.flatMap(segment -> metadata)))
+              ? Optional.of(encoder.writeState(previous))
               : Optional.empty();
       long timeMillis =
           parent.isPresent() && after == revision
@@ -159,7 +271,7 @@ final class SegmentWriter implements AutoCloseable {
               : Math.max(encoder.latestMillis(), timeOf(txn, revision));
       Start start =
           parent
-              .map(it -> new Start(after, it.id(), it.position().index(), caughtUpMillis))
+              .map(it -> new Start(after, it.id(), it.position().index(), sinceMillis))
               .orElse(new Start(after, Segment.NO_PARENT, 0, 0));
       Segment segment =
           new Segment(
@@ -176,13 +288,18 @@ final class SegmentWriter implements AutoCloseable {
     return txn.metadata(revision).map(RevisionMetadata::timeMillis).orElse(0L);
   }
 
-  /// Discards the pending upload.
+  private long now() {
+    return timeline.sources().nanoClock().getAsLong();
+  }
+
+  /// Discards the pending uploads.
   @Override
   public void close() throws IOException {
-    Optional<Upload> upload = pending;
+    List<Upload> uploads = Stream.concat(pending.stream(), merged.stream()).toList();
     pending = Optional.empty();
-    if (upload.isPresent()) {
-      upload.get().file().close();
+    merged = Optional.empty();
+    for (Upload upload : uploads) {
+      upload.file().close();
     }
   }
 }

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -65,6 +66,10 @@ import java.util.stream.Stream;
 /// 160     B3, s6           s4 is not needed
 /// ```
 ///
+/// **Merged segments** ([SegmentWriter]) are a second path to the state in which a small segment
+/// ends. If a segment's parent is lost, another one that ends at the same revision and log index
+/// takes its place.
+///
 /// **Branches.** A cluster and its clone can both write to a directory until one of them notices.
 /// [#listAll] splits such a directory into one timeline for each history, by comparing the objects'
 /// [log positions][LogPosition].
@@ -84,12 +89,15 @@ public final class Timeline {
           "((?:[^/]+/)?[0-9a-f]{16}(?:\\.\\d{1,9}-[0-9a-f]{8})?)/((?:bases|changes)/[^/]+)");
 
   /// The order of history, in which every segment comes after its parent. Revision and log index do
-  /// not suffice for that, because a metadata-only segment can share both with its parent.
+  /// not suffice for that, because a metadata-only segment can share both with its parent. A merged
+  /// segment comes after the small one that it ends with.
   private static final Comparator<ArchiveObject> ORDER =
       Comparator.comparingLong(ArchiveObject::revision)
           .thenComparingLong(it -> it.position().index())
           .thenComparing(it -> it instanceof Segment segment && segment.isMetadataOnly())
-          .thenComparingLong(ArchiveObject::timeMillis);
+          .thenComparingLong(ArchiveObject::timeMillis)
+          .thenComparingLong(
+              it -> it instanceof Segment segment ? -segment.start().index() : Long.MIN_VALUE);
 
   private final String directory;
 
@@ -136,8 +144,28 @@ public final class Timeline {
       return point.revision();
     }
 
+    Stream<ArchiveObject> objects() {
+      return Stream.concat(Stream.of(base), segments.stream());
+    }
+
     Stream<ArchiveObject.Content> contents() {
-      return Stream.concat(Stream.of(base), segments.stream()).map(it -> it.content());
+      return objects().map(ArchiveObject::content);
+    }
+
+    /// Returns a plan from the same base to the same point that does not need `damaged`, if other
+    /// segments have its changes.
+    Optional<Plan> avoiding(Segment damaged) {
+      Timeline rest = timeline.without(damaged);
+      // Without one of the revision's metadata-only segments, the point would mean another state.
+      return damaged.isMetadataOnly() && damaged.revision() == revision()
+          ? Optional.empty()
+          : rest.findChain(base, point).map(chain -> new Plan(rest, base, chain, point));
+    }
+
+    /// Returns whether every segment follows the very parent that it names.
+    private boolean hasAllParents() {
+      return IntStream.range(1, segments.size())
+          .allMatch(i -> segments.get(i).start().parent().equals(segments.get(i - 1).id()));
     }
 
     /// Returns the size of the objects before compression.
@@ -160,6 +188,7 @@ public final class Timeline {
     this.branch = branch;
     this.listing = listing.stream().sorted(Comparator.comparing(Listed::object, ORDER)).toList();
     Map<String, Segment> earlier = new HashMap<>();
+    Map<Long, Segment> endingAt = new HashMap<>();
     for (ArchiveObject object :
         this.listing.stream().filter(Listed::isUsable).map(Listed::object).toList()) {
       switch (object) {
@@ -167,13 +196,25 @@ public final class Timeline {
         case Segment segment -> {
           segments.add(segment);
           Segment parent = earlier.get(segment.start().parent());
+          Segment substitute = endingAt.get(segment.afterRevision());
           if (parent != null && parent.revision() == segment.afterRevision()) {
             parents.put(segment, parent);
+          } else if (substitute != null && endsLikeParentOf(segment, substitute)) {
+            parents.put(segment, substitute);
           }
           earlier.put(segment.id(), segment);
+          if (!segment.isMetadataOnly()) {
+            endingAt.put(segment.revision(), segment);
+          }
         }
       }
     }
+  }
+
+  private static boolean endsLikeParentOf(Segment child, Segment other) {
+    return !child.startsChain()
+        && other.position().index() == child.start().index()
+        && !other.position().conflictsWith(child.position());
   }
 
   /// Lists the whole archive, and returns its timelines in the order of their directories. A
@@ -386,6 +427,16 @@ public final class Timeline {
         directory, branch, listing.stream().filter(it -> !it.object().equals(unusable)).toList());
   }
 
+  /// Returns this timeline with some objects counted as missing, although they are still listed.
+  Timeline withUnusable(Predicate<ArchiveObject> isUnusable) {
+    return new Timeline(
+        directory,
+        branch,
+        listing.stream()
+            .map(it -> isUnusable.test(it.object()) ? new Listed(it.object(), false) : it)
+            .toList());
+  }
+
   /// Returns the ranges of revisions that can be restored, oldest first, with a gap between any
   /// two.
   ///
@@ -449,10 +500,11 @@ public final class Timeline {
     return bases.stream().filter(base -> base.revision() == revision).toList();
   }
 
-  /// Returns the plan for the timeline's latest point, or empty if that point cannot be restored.
+  /// Returns the plan for the timeline's latest point, or empty if a link in its chain is lost. The
+  /// writer has to repair that even if there is a substitute, which is then the only copy.
   Optional<Plan> planLatest() {
     try {
-      return Optional.of(plan(lastRevision(), endOf(lastRevision())));
+      return Optional.of(plan(lastRevision(), endOf(lastRevision()))).filter(Plan::hasAllParents);
     } catch (ArchiveException e) {
       return Optional.empty();
     }

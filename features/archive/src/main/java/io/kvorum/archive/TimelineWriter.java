@@ -118,10 +118,10 @@ record TimelineWriter(Archiver.Config config, Archiver.Sources sources, String d
     return LogPosition.of(sources.history().get(), appliedIndex);
   }
 
-  ObjectOutput newSegmentFile() throws IOException {
+  ObjectOutput newSegmentFile(String name) throws IOException {
     checkEncryption();
     return new ObjectOutput(
-        sources.tempDirectory().resolve("segment.part"), config.compression(), config.encryption());
+        sources.tempDirectory().resolve(name + ".part"), config.compression(), config.encryption());
   }
 
   /// Uploads a finished file as `object`. It refuses to fill a local disk, which the member's own

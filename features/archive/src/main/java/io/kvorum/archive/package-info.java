@@ -8,6 +8,8 @@
 /// - A *base* is an object with a full backup.
 /// - A *segment* is an object with the changes since the previous segment, its *parent*. Segments
 ///   that are linked in this way form a *chain*. A restore loads a base, and replays a chain on it.
+/// - A *merged* segment repeats the changes of several small ones, and takes their place in the
+///   chain ([SegmentWriter]).
 /// - A *timeline* is a directory with the objects of one history. A cluster that finds objects from
 ///   another history in its timeline, such as those of a clone, starts a new one
 ///   ([TimelineSelector]).
@@ -18,7 +20,7 @@
 /// There are two main paths:
 ///
 /// - Writing, on a member's background threads: [Archiver] → [ArchiveWriter] → [SegmentWriter] →
-///   [TimelineWriter] → [ObjectStore].
+///   [TimelineWriter] → [ObjectStore]. The [Scrubber] reads the objects back.
 /// - Restoring, in the command line: [Timeline] selects the objects by their names, after
 ///   [TimeResolver] has turned any time into a revision. Then [ArchiveRestore] → [ArchiveReader]
 ///   loads the base from [ObjectDownloader], and [SegmentReplayer] applies the changes.

@@ -32,6 +32,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
@@ -76,12 +77,15 @@ final class ArchivedStore implements AutoCloseable {
     RESPONSES_LOST,
     LISTING_FORBIDDEN,
     UPLOADS_DISCARDED,
-    COLD
+    COLD,
+    READS_FORBIDDEN,
+    MERGED_SEGMENTS_LOST
   }
 
   /// Keeps its objects in a directory, but is not one.
   static final class Bucket implements ObjectStore {
     final DirectoryStore files;
+    final AtomicInteger downloads = new AtomicInteger();
     Fault fault = Fault.NONE;
     int requests;
     int uploadedBases;
@@ -121,6 +125,9 @@ final class ArchivedStore implements AutoCloseable {
       if (fault == Fault.UPLOADS_DISCARDED) {
         return;
       }
+      if (fault == Fault.MERGED_SEGMENTS_LOST && file.endsWith("merged.part")) {
+        throw new IOException("timed out");
+      }
       Files.createDirectories(requireNonNull(target.getParent()));
       Files.copy(file, target, StandardCopyOption.REPLACE_EXISTING);
       if (fault == Fault.RESPONSES_LOST) {
@@ -130,6 +137,10 @@ final class ArchivedStore implements AutoCloseable {
 
     @Override
     public InputStream open(String name) throws IOException {
+      downloads.incrementAndGet();
+      if (fault == Fault.READS_FORBIDDEN) {
+        throw new IOException("forbidden");
+      }
       return cutDownloads-- > 0 ? new ByteArrayInputStream(new byte[3]) : request().open(name);
     }
 
