@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
 /// an operator may have deleted an earlier object. The writer therefore lists its timeline
 /// regularly, and plans a restore from that listing, as the restore command would. If no plan
 /// reaches the latest object, the timeline needs a *repair*, which is a new base ahead of schedule.
-/// So it does if the [Scrubber] finds that an object in that plan is damaged.
+/// So it does if the [ArchiveScrubber] finds that an object in that plan is damaged.
 ///
 /// ```
 /// idle ── becomes the writer ──▶ select a timeline ──▶ write segments ◀──▶ list and check
@@ -47,7 +47,7 @@ final class ArchiveWriter {
   private final WorkRunner runner;
   private final Pruner pruner;
   private final BasePacer pacer;
-  private final Scrubber scrubber;
+  private final ArchiveScrubber scrubber;
 
   /// Each kind of work has its own schedule and maximum backoff. Uploads are retried soonest,
   /// because every delay adds to the writes that a restore would lose. Bases and prunes back off
@@ -117,7 +117,7 @@ final class ArchiveWriter {
     this.runner = new WorkRunner(sources.nanoClock(), sources.executor());
     this.pruner = new Pruner(config, sources, ages, runner, prunes);
     this.pacer = new BasePacer(config.schedule(), sources);
-    this.scrubber = new Scrubber(config.store(), sources.nanoClock(), sources.executor());
+    this.scrubber = new ArchiveScrubber(config.store(), sources.nanoClock(), sources.executor());
   }
 
   /// Returns a writer that continues from the last segment in a listing, or starts a chain if there

@@ -109,8 +109,8 @@ final class Archiver {
   /// @param featureLevel supplies the cluster's, which decides what older members can read
   /// @param tempDirectory a private directory that is emptied on every startup
   /// @param agesFile where [BaseAges] are kept across restarts
-  /// @param executor must be able to run three tasks at once: a step, the [Scrubber], and a base
-  ///   backup or a pruning
+  /// @param executor must be able to run three tasks at once: a step, the [ArchiveScrubber], and a
+  ///   base backup or a pruning
   record Sources(
       MvccStore store,
       OnlineBackupSource backups,

@@ -20,7 +20,7 @@
 /// There are two main paths:
 ///
 /// - Writing, on a member's background threads: [Archiver] → [ArchiveWriter] → [SegmentWriter] →
-///   [TimelineWriter] → [ObjectStore]. The [Scrubber] reads the objects back.
+///   [TimelineWriter] → [ObjectStore]. The [ArchiveScrubber] reads the objects back.
 /// - Restoring, in the command line: [Timeline] selects the objects by their names, after
 ///   [TimeResolver] has turned any time into a revision. Then [ArchiveRestore] → [ArchiveReader]
 ///   loads the base from [ObjectDownloader], and [SegmentReplayer] applies the changes.

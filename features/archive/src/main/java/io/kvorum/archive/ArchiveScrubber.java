@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
 ///
 /// Not thread-safe. The objects are read by one background task at a time, so that they delay
 /// neither the segments nor a base.
-final class Scrubber {
-  private static final Logger log = LoggerFactory.getLogger(Scrubber.class);
+final class ArchiveScrubber {
+  private static final Logger log = LoggerFactory.getLogger(ArchiveScrubber.class);
 
   /// The time from the first listing of an object to its first read. Most segments have been merged
   /// by then, and need not be read at all.
@@ -86,7 +86,7 @@ final class Scrubber {
   /// @param failure why the object could not be checked, in which case it is not damaged
   private record Outcome(String path, boolean isDamaged, Optional<IOException> failure) {}
 
-  Scrubber(ObjectStore store, LongSupplier nanoClock, Executor executor) {
+  ArchiveScrubber(ObjectStore store, LongSupplier nanoClock, Executor executor) {
     this.store = store;
     this.nanoClock = nanoClock;
     this.executor = executor;
