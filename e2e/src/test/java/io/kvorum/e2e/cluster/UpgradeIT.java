@@ -4,6 +4,7 @@ import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.e2e.ArchiveKey;
 import io.kvorum.e2e.Processes;
 import io.kvorum.e2e.ServerKind;
 import io.kvorum.proto.admin.AdminGrpc;
@@ -16,10 +17,13 @@ import io.kvorum.proto.etcd.AuthUserGrantRoleRequest;
 import io.kvorum.proto.etcd.AuthenticateRequest;
 import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.health.Finding;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.replica.command.FeatureLevel;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +36,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /// Upgrades real clusters (decision 17): from each released commit to this build, and from this
-/// build to a "next version", which has one extra feature level.
+/// build to a "next version", which has and needs one extra feature level.
 @Tag("full")
 class UpgradeIT {
 
@@ -79,8 +83,11 @@ class UpgradeIT {
     Path patch = Files.createDirectory(directory.resolve("patch"));
     Path source = patch.resolve(original.getFileName());
     String current = Files.readString(original);
-    String next = current.replaceFirst("int LATEST = \\w+;", "int LATEST = " + NEXT_LEVEL + ";");
-    assertThat(next).as("the patched source").isNotEqualTo(current);
+    String next =
+        current
+            .replaceFirst("int LATEST = \\w+;", "int LATEST = " + NEXT_LEVEL + ";")
+            .replace("reduce(INITIAL,", "reduce(LATEST,");
+    assertThat(next).as("the patched source").contains("= " + NEXT_LEVEL + ";", "reduce(LATEST,");
     Files.writeString(source, next);
     List<String> nextVersion = ServerKind.patchedKvorum(patch);
     String classPath = nextVersion.get(nextVersion.indexOf("-cp") + 1);
@@ -93,13 +100,80 @@ class UpgradeIT {
 
   @Test
   void rollingUpgradeUnderLoad_noCallFails_levelRisesAfterLastMember() throws Exception {
-    upgradeUnderLoad(ServerKind.KVORUM.command(), buildNextVersion(), NEXT_LEVEL);
+    try (Cluster cluster = start(ServerKind.KVORUM.command())) {
+      upgradeUnderLoad(cluster, ServerKind.KVORUM.command(), buildNextVersion(), NEXT_LEVEL);
+    }
   }
 
   @ParameterizedTest
   @MethodSource("rollingReleases")
-  void releasedCommit_rollingUpgradeUnderLoad_losesNoWrite(String commit) throws Exception {
-    upgradeUnderLoad(buildRelease(commit), ServerKind.KVORUM.command(), FeatureLevel.latest());
+  void releasedCommit_rollingUpgradeUnderLoad_losesNoWriteAndCanBeRolledBack(String commit)
+      throws Exception {
+    List<String> released = buildRelease(commit);
+    try (Cluster cluster = start(released)) {
+      int level = level(cluster.leader());
+      upgradeUnderLoad(cluster, released, ServerKind.KVORUM.command(), level);
+      List<KeyValue> keys = cluster.leader().kv().range(EVERYTHING).getKvsList();
+
+      for (ClusterMember member : cluster.members()) {
+        replace(member, released);
+      }
+
+      assertSameKeys(cluster.members());
+      assertThat(cluster.leader().kv().range(EVERYTHING).getKvsList())
+          .containsAll(keys.stream().filter(kv -> kv.getLease() == 0).toList());
+      assertThat(level(cluster.leader())).isEqualTo(level);
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("rollingReleases")
+  void releasedCommitWithAnArchive_rollingUpgradeUnderLoad_reachesTheLevelOfCompressedBases(
+      String commit) throws Exception {
+    List<String> released = buildRelease(commit);
+    try (Cluster cluster = start(released, "--archive=" + directory.resolve("archive"))) {
+      upgradeUnderLoad(
+          cluster, released, ServerKind.KVORUM.command(), FeatureLevel.COMPRESSED_BASES);
+    }
+  }
+
+  @Test
+  void archiveWithAMergedSegment_verifiedByTheLatestRelease_doesNotNeedTheSmallOnes()
+      throws Exception {
+    List<String> released = buildRelease(rollingReleases().getLast());
+    Path archive = directory.resolve("archive");
+    long revision = 0;
+    try (Cluster cluster =
+        Cluster.builder(directory)
+            .size(1)
+            .flags("--archive=" + archive, ArchiveKey.RECIPIENTS_FLAG)
+            .start()) {
+      await("the first base").until(() -> !objects(archive, "bases/").isEmpty());
+      ByteString value = ByteString.copyFrom(new byte[1 << 20]);
+      // Segments are merged at 16 MiB, which the fourth round exceeds.
+      for (int round = 0; round < 5; round++) {
+        for (int key = 0; key < 5; key++) {
+          var put = PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k" + key));
+          revision =
+              cluster.member(0).kv().put(put.setValue(value).build()).getHeader().getRevision();
+        }
+        String segment = "changes/%019d".formatted(revision);
+        await(segment).until(() -> !objects(archive, segment).isEmpty());
+      }
+    }
+    Files.delete(objects(archive, "changes/%019d".formatted(6)).getFirst());
+
+    List<String> verify = new ArrayList<>(released.subList(0, released.size() - 1));
+    verify.addAll(List.of("snapshot", "verify", archive.toString(), ArchiveKey.IDENTITY_FLAG));
+    assertThat(Processes.run(verify)).containsIgnoringCase("revision " + revision);
+  }
+
+  private static List<Path> objects(Path archive, String namePrefix) throws IOException {
+    try (Stream<Path> files = Files.walk(archive)) {
+      return files.filter(file -> file.toString().contains("/" + namePrefix)).toList();
+    } catch (NoSuchFileException | UncheckedIOException _) {
+      return List.of(); // the archive does not exist yet, or a file has just been renamed
+    }
   }
 
   @ParameterizedTest
@@ -137,7 +211,7 @@ class UpgradeIT {
   }
 
   @Test
-  void newCluster_oneMemberNeverStarts_usesBinaryLevelAndSupportsAuth() throws Exception {
+  void newCluster_oneMemberNeverStarts_usesTheNeededLevelAndSupportsAuth() throws Exception {
     try (Cluster cluster =
         Cluster.builder(directory).command(buildNextVersion()).stableLeader().build()) {
       ClusterMember first = cluster.member(0);
@@ -162,53 +236,54 @@ class UpgradeIT {
     }
   }
 
-  private void upgradeUnderLoad(List<String> older, List<String> newer, int newLevel)
-      throws Exception {
-    try (Cluster cluster =
-        Cluster.builder(directory)
-            .command(older)
-            .stableLeader()
-            .flags(PERIODIC_CORRUPT_CHECK)
-            .build()) {
-      cluster.start();
-      List<ClusterMember> order = new ArrayList<>(cluster.followers());
-      order.add(cluster.leader());
-      // The load's streams start on the second member and fail over to the first, which has been
-      // upgraded by then.
-      List<String> endpoints =
-          Stream.of(1, 0, 2).map(order::get).map(ClusterMember::endpoint).toList();
-      try (SteadyLoad load = SteadyLoad.start(endpoints)) {
-        load.awaitMoreWrites();
-        int oldLevel = level(order.getLast());
+  private Cluster start(List<String> command, String... flags) throws IOException {
+    return Cluster.builder(directory)
+        .command(command)
+        .stableLeader()
+        .flags(Stream.concat(Stream.of(PERIODIC_CORRUPT_CHECK), Stream.of(flags)).toList())
+        .start();
+  }
 
-        replace(order.getFirst(), newer);
-        assertMixedVersionsWork(load, order, oldLevel);
-        assertThat(order.getLast().isLeader()).as("the new member follows an older one").isTrue();
+  private static void upgradeUnderLoad(
+      Cluster cluster, List<String> older, List<String> newer, int newLevel) throws Exception {
+    List<ClusterMember> order = new ArrayList<>(cluster.followers());
+    order.add(cluster.leader());
+    // The load's streams start on the second member and fail over to the first, which has been
+    // upgraded by then.
+    List<String> endpoints =
+        Stream.of(1, 0, 2).map(order::get).map(ClusterMember::endpoint).toList();
+    try (SteadyLoad load = SteadyLoad.start(endpoints)) {
+      load.awaitMoreWrites();
+      int oldLevel = level(order.getLast());
 
-        cluster.transferLeadership(order.getFirst());
-        assertMixedVersionsWork(load, order, oldLevel);
+      replace(order.getFirst(), newer);
+      assertMixedVersionsWork(load, order, oldLevel);
+      assertThat(order.getLast().isLeader()).as("the new member follows an older one").isTrue();
 
-        replace(order.get(1), newer);
-        assertMixedVersionsWork(load, order, oldLevel);
-        assertThat(order.getFirst().isLeader()).as("older members follow a new one").isTrue();
+      cluster.transferLeadership(order.getFirst());
+      assertMixedVersionsWork(load, order, oldLevel);
 
-        // The old build has to read what the new one has written, as the leader.
-        replace(order.getFirst(), older);
-        assertMixedVersionsWork(load, order, oldLevel);
+      replace(order.get(1), newer);
+      assertMixedVersionsWork(load, order, oldLevel);
+      assertThat(order.getFirst().isLeader()).as("older members follow a new one").isTrue();
 
-        // The member that was rolled back is now the only one that holds the level down.
-        replace(order.getLast(), newer);
-        assertMixedVersionsWork(load, order, oldLevel);
+      // The old build has to read what the new one has written, as the leader.
+      replace(order.getFirst(), older);
+      assertMixedVersionsWork(load, order, oldLevel);
 
-        replace(order.getFirst(), newer);
-        load.awaitMoreWrites();
-        for (ClusterMember member : order) {
-          await("the new feature level").until(() -> level(member) == newLevel);
-        }
-        load.finish();
-        KeyHash.assertEqualOn(order);
-        assertThat(order.getFirst().status().getErrorsList()).as("alarms").isEmpty();
+      // The member that was rolled back is now the only one that holds the level down.
+      replace(order.getLast(), newer);
+      assertMixedVersionsWork(load, order, oldLevel);
+
+      replace(order.getFirst(), newer);
+      load.awaitMoreWrites();
+      for (ClusterMember member : order) {
+        await("the new feature level").until(() -> level(member) == newLevel);
       }
+      assertDoctorIsQuiet(order);
+      load.finish();
+      KeyHash.assertEqualOn(order);
+      assertThat(order.getFirst().status().getErrorsList()).as("alarms").isEmpty();
     }
   }
 
@@ -223,6 +298,18 @@ class UpgradeIT {
     load.awaitMoreWrites();
     assertSameKeys(members);
     assertThat(level(members.getFirst())).isEqualTo(oldLevel);
+    assertDoctorIsQuiet(members);
+  }
+
+  /// Asks every member, because each release has its own checks.
+  private static void assertDoctorIsQuiet(List<ClusterMember> members) {
+    for (ClusterMember member : members) {
+      await("doctor on " + member.name() + " to be quiet")
+          .untilAsserted(() ->
+              assertThat(doctor(member).getFindingsList())
+                  .filteredOn(it -> it.getSeverityValue() >= Finding.Severity.WARNING_VALUE)
+                  .isEmpty());
+    }
   }
 
   private static void assertNamesVersionsAndRemedy(String diagnosis) {
