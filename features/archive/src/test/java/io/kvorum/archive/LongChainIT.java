@@ -39,6 +39,8 @@ class LongChainIT implements ArchiveReader.Listener {
   @TempDir private Path directory;
   private final List<String> warnings = new ArrayList<>();
   private Bucket bucket;
+
+  @SuppressWarnings("NullAway.Init") // each test opens it with its own settings
   private ArchivedStore member;
 
   /// Everything that a restore must reproduce.
