@@ -86,8 +86,8 @@ class UpgradeIT {
     String next =
         current
             .replaceFirst("int LATEST = \\w+;", "int LATEST = " + NEXT_LEVEL + ";")
-            .replace("reduce(INITIAL,", "reduce(LATEST,");
-    assertThat(next).as("the patched source").contains("= " + NEXT_LEVEL + ";", "reduce(LATEST,");
+            .replace("reduce(INITIAL,", "reduce(supportedLevel < LATEST ? INITIAL : LATEST,");
+    assertThat(next).as("the patched source").contains("= " + NEXT_LEVEL + ";", ": LATEST,");
     Files.writeString(source, next);
     List<String> nextVersion = ServerKind.patchedKvorum(patch);
     String classPath = nextVersion.get(nextVersion.indexOf("-cp") + 1);

@@ -89,7 +89,7 @@ public final class AttributePublisher {
       published.complete(null);
       return;
     }
-    int level = Math.min(FeatureLevel.neededBy(cluster.get().membership()), FeatureLevel.latest());
+    int level = FeatureLevel.neededBy(cluster.get().membership(), FeatureLevel.latest());
     submit(
         LogCommand.newBuilder()
             .setClusterVersion(

@@ -33,13 +33,14 @@ public final class FeatureLevel {
     return LATEST;
   }
 
-  /// Returns the highest level that any of the members has published as [#NEEDED]. This build need
-  /// not support it.
-  public static int neededBy(Membership membership) {
+  /// Returns the highest level that any of the members has published as [#NEEDED], among those up
+  /// to `supportedLevel`. A level that falls short of a need would serve nobody.
+  public static int neededBy(Membership membership, int supportedLevel) {
     return membership.getMembersList().stream()
         .flatMap(member -> member.getSettingsList().stream())
         .filter(entry -> entry.getName().equals(NEEDED))
         .mapToInt(entry -> Integer.parseInt(entry.getValue()))
+        .filter(level -> level <= supportedLevel)
         .reduce(INITIAL, Math::max);
   }
 

@@ -12,6 +12,7 @@ import io.kvorum.replica.proto.command.LogCommand;
 import io.kvorum.replica.proto.peer.PeerVersionRequest;
 import io.kvorum.replica.proto.peer.PeerVersionResponse;
 import io.kvorum.replica.proto.storage.ClusterVersion;
+import io.kvorum.replica.proto.storage.Membership;
 import io.kvorum.replica.state.ClusterState;
 import java.time.Duration;
 import java.util.Collection;
@@ -71,18 +72,22 @@ public final class ClusterVersionMonitor {
   /// up to date or a member has not responded.
   ///
   /// @param current the cluster's current version and feature level
-  /// @param neededLevel the highest level that any member needs
+  /// @param membership has the levels that the members need
   /// @param members the version supported by each member; empty for a member that has not responded
   static Optional<ClusterVersion> upgradeTarget(
-      ClusterVersion current, int neededLevel, Collection<Optional<PeerVersionResponse>> members) {
+      ClusterVersion current,
+      Membership membership,
+      Collection<Optional<PeerVersionResponse>> members) {
     if (members.stream().anyMatch(Optional::isEmpty)) {
       return Optional.empty();
     }
     List<PeerVersionResponse> memberVersions = members.stream().flatMap(Optional::stream).toList();
-    int level =
+    int supportedLevel =
         memberVersions.stream()
             .mapToInt(PeerVersionResponse::getFeatureLevel)
-            .reduce(neededLevel, Math::min);
+            .min()
+            .orElse(FeatureLevel.INITIAL);
+    int level = FeatureLevel.neededBy(membership, supportedLevel);
     List<Optional<ApiVersion>> versions =
         memberVersions.stream().map(member -> ApiVersion.parse(member.getVersion())).toList();
     if (versions.stream().anyMatch(Optional::isEmpty)) {
@@ -102,10 +107,7 @@ public final class ClusterVersionMonitor {
 
   private Optional<ClusterVersion> upgradeTarget(List<Optional<PeerVersionResponse>> members) {
     ClusterState state = cluster.get();
-    return state
-        .version()
-        .flatMap(
-            current -> upgradeTarget(current, FeatureLevel.neededBy(state.membership()), members));
+    return state.version().flatMap(current -> upgradeTarget(current, state.membership(), members));
   }
 
   /// Polls the peers for their versions if this member is the leader, and would upgrade the cluster

@@ -2,8 +2,10 @@ package io.kvorum.replica.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.proto.peer.PeerVersionResponse;
 import io.kvorum.replica.proto.storage.ClusterVersion;
+import io.kvorum.replica.proto.storage.Membership;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -25,12 +27,32 @@ class ClusterVersionMonitorTest {
         PeerVersionResponse.newBuilder().setVersion(version).setFeatureLevel(level).build());
   }
 
+  private static Membership needing(int... levels) {
+    Membership.Builder membership = Membership.newBuilder();
+    for (int level : levels) {
+      membership
+          .addMembersBuilder()
+          .addSettingsBuilder()
+          .setName(FeatureLevel.NEEDED)
+          .setValue(Integer.toString(level));
+    }
+    return membership.build();
+  }
+
+  @Test
+  void neededLevelIsNotSupportedYet_isNotRaisedPartOfTheWay() {
+    assertThat(
+            ClusterVersionMonitor.upgradeTarget(
+                CURRENT, needing(3), List.of(reports("3.7.0", 3), reports("3.7.0", 2))))
+        .isEmpty();
+  }
+
   @Test
   void allMembersSupportMore_isRaisedToCommonMaximum() {
     assertThat(
             ClusterVersionMonitor.upgradeTarget(
                 CURRENT,
-                9,
+                needing(2, 3, 4),
                 List.of(reports("3.10.1", 3), reports("3.9.4", 2), reports("3.9.0", 4))))
         .contains(clusterVersion("3.9.0", 2));
   }
@@ -39,10 +61,10 @@ class ClusterVersionMonitorTest {
   void allMembersSupportMoreThanIsNeeded_levelRisesOnlyThatFar() {
     var members = List.of(reports("3.7.0", 4), reports("3.7.0", 4));
 
-    assertThat(ClusterVersionMonitor.upgradeTarget(CURRENT, 1, members)).isEmpty();
-    assertThat(ClusterVersionMonitor.upgradeTarget(CURRENT, 3, members))
+    assertThat(ClusterVersionMonitor.upgradeTarget(CURRENT, needing(1), members)).isEmpty();
+    assertThat(ClusterVersionMonitor.upgradeTarget(CURRENT, needing(3), members))
         .contains(clusterVersion("3.7.0", 3));
-    assertThat(ClusterVersionMonitor.upgradeTarget(clusterVersion("3.7.0", 2), 1, members))
+    assertThat(ClusterVersionMonitor.upgradeTarget(clusterVersion("3.7.0", 2), needing(1), members))
         .isEmpty();
   }
 
@@ -50,7 +72,7 @@ class ClusterVersionMonitorTest {
   void oneMemberAtCurrentVersion_isNotRaised() {
     assertThat(
             ClusterVersionMonitor.upgradeTarget(
-                CURRENT, 9, List.of(reports("3.8.0", 2), reports("3.7.9", 1))))
+                CURRENT, needing(2, 3, 4), List.of(reports("3.8.0", 2), reports("3.7.9", 1))))
         .isEmpty();
   }
 
@@ -58,11 +80,11 @@ class ClusterVersionMonitorTest {
   void oneMemberUnresponsive_isNotRaised() {
     assertThat(
             ClusterVersionMonitor.upgradeTarget(
-                CURRENT, 9, List.of(reports("3.8.0", 2), Optional.empty())))
+                CURRENT, needing(2, 3, 4), List.of(reports("3.8.0", 2), Optional.empty())))
         .isEmpty();
     assertThat(
             ClusterVersionMonitor.upgradeTarget(
-                CURRENT, 9, List.of(reports("3.8.0", 2), reports("newest", 2))))
+                CURRENT, needing(2, 3, 4), List.of(reports("3.8.0", 2), reports("newest", 2))))
         .isEmpty();
   }
 
@@ -70,11 +92,11 @@ class ClusterVersionMonitorTest {
   void oneMemberSupportsLess_isNotLowered() {
     assertThat(
             ClusterVersionMonitor.upgradeTarget(
-                CURRENT, 9, List.of(reports("3.8.0", 2), reports("3.6.0", 1))))
+                CURRENT, needing(2, 3, 4), List.of(reports("3.8.0", 2), reports("3.6.0", 1))))
         .isEmpty();
     assertThat(
             ClusterVersionMonitor.upgradeTarget(
-                CURRENT, 9, List.of(reports("3.8.0", 2), reports("3.6.0", 2))))
+                CURRENT, needing(2, 3, 4), List.of(reports("3.8.0", 2), reports("3.6.0", 2))))
         .contains(clusterVersion("3.7.0", 2));
   }
 }
