@@ -83,13 +83,25 @@ class BadPeersIT {
     try (ClusterMember foreignMember = cluster.newMember("stranger")) {
       foreignMember.start(
           initialClusterFlag(List.of(foreignMember, cluster.member(0))),
-          "--initial-cluster-token=another");
+          "--initial-cluster-token=another",
+          "--bootstrap-with-quorum");
       ours.await("rejected peer connection", "wrong cluster");
       LogTail.of(foreignMember)
           .fromStart()
           .await("cannot connect to peer", "the peer belongs to cluster");
       assertThat(foreignMember.isRunning()).isTrue();
       assertThat(foreignMember.process().metric("kvorum_server_state{state=\"serving\"}")).isZero();
+    }
+  }
+
+  @Test
+  void emptyMemberWithAnotherToken_started_waitsAndNamesTheCause() throws Exception {
+    try (ClusterMember foreignMember = cluster.newMember("mistyped")) {
+      foreignMember.start(
+          initialClusterFlag(List.of(foreignMember, cluster.member(0))),
+          "--initial-cluster-token=another");
+
+      LogTail.of(foreignMember).fromStart().await("startup is waiting", "--initial-cluster-token");
     }
   }
 

@@ -213,7 +213,11 @@ class UpgradeIT {
   @Test
   void newCluster_oneMemberNeverStarts_usesTheNeededLevelAndSupportsAuth() throws Exception {
     try (Cluster cluster =
-        Cluster.builder(directory).command(buildNextVersion()).stableLeader().build()) {
+        Cluster.builder(directory)
+            .command(buildNextVersion())
+            .stableLeader()
+            .flags("--bootstrap-with-quorum")
+            .build()) {
       ClusterMember first = cluster.member(0);
       ClusterMember second = cluster.member(1);
       first.start();

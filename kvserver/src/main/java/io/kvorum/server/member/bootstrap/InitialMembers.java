@@ -106,7 +106,16 @@ final class InitialMembers {
         .filter(urls ->
             urls.stream().noneMatch(url -> reports.containsKey(url) && isEmpty(reports.get(url))))
         .flatMap(List::stream)
+        .map(url -> url + remark(reports.getOrDefault(url, PeerReport.getDefaultInstance())))
         .collect(Collectors.joining(", "));
+  }
+
+  /// A member that is running, and has neither confirmed nor ended the wait, is in another cluster.
+  private static String remark(PeerReport report) {
+    return report.getState() == State.RUNNING
+        ? " (which belongs to cluster %x; check --initial-cluster and --initial-cluster-token)"
+            .formatted(report.getClusterId())
+        : "";
   }
 
   private static boolean isEmpty(PeerReport report) {
