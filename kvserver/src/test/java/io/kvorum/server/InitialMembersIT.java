@@ -86,5 +86,6 @@ class InitialMembersIT {
 
     assertThat(third.readAll(revision)).hasSize(1);
     assertThat(third.status().getIsLearner()).isFalse();
+    assertThat(third.metric("etcd_snap_db_save_total_duration_seconds_count")).isZero();
   }
 }

@@ -8,6 +8,7 @@ import static io.kvorum.server.config.MaintenanceSettings.FORCE_NEW_CLUSTER;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.raft.log.LogOptions;
 import io.kvorum.raft.membership.MemberId;
+import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.command.FeatureLevel;
 import io.kvorum.replica.data.BootstrapInfo;
@@ -249,12 +250,16 @@ public final class Bootstrapper {
       return bootstrap;
     }
     Optional<PeerReport> withData = new InitialMembers(bootstrap, config).await(peers, lifecycle);
-    return withData.isEmpty()
-        ? bootstrap
-        : forLateMember(
-            self,
-            new RemoteClusterClient.ClusterInfo(
-                bootstrap.clusterId(), withData.get().getMembership().getMembersList()));
+    if (withData.isEmpty()) {
+      return bootstrap;
+    }
+    var cluster =
+        new RemoteClusterClient.ClusterInfo(
+            bootstrap.clusterId(), withData.get().getMembership().getMembersList());
+    BootstrapInfo late = forLateMember(self, cluster);
+    // A cluster that was formed empty had a quorum without this member, which can follow its log
+    // from the start. A restored one may have had none, and its data is not in the log.
+    return withData.get().getIncarnationOrigin() == Incarnation.NONE.origin() ? bootstrap : late;
   }
 
   /// An initial member whose cluster has data starts like one that was added, so that it cannot be
