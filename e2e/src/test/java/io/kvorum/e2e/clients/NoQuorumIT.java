@@ -116,7 +116,7 @@ class NoQuorumIT {
   /// An empty store has auth disabled, whatever the cluster's setting.
   @Test
   void memberThatNeverCaughtUp_withoutAQuorum_showsOnlyItsState() throws Exception {
-    try (Cluster cluster = Cluster.builder(directory).build()) {
+    try (Cluster cluster = Cluster.builder(directory).flags("--bootstrap-with-quorum").build()) {
       ClusterMember member = cluster.member(0);
 
       member.start();

@@ -37,7 +37,12 @@ class LeaderPriorityIT {
 
   @Test
   void preferredMemberIsDown_itStarts_takesOverAndWritesWithoutTheArbiter() throws Exception {
-    try (Cluster cluster = Cluster.builder(directory).proxied().stableLeader().build()) {
+    try (Cluster cluster =
+        Cluster.builder(directory)
+            .flags("--bootstrap-with-quorum")
+            .proxied()
+            .stableLeader()
+            .build()) {
       ClusterMember preferred = cluster.member(0);
       delayArbiter(cluster);
       cluster.member(1).start();

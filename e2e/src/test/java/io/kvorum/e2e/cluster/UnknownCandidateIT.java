@@ -108,7 +108,7 @@ class UnknownCandidateIT {
       holder.kill();
 
       absent.wipe();
-      absent.start();
+      absent.start("--bootstrap-with-quorum");
       lagging.start();
 
       await("a finding about the wiped member")

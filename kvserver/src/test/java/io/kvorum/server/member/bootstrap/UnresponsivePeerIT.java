@@ -171,6 +171,7 @@ class UnresponsivePeerIT {
               member
                   .builder(List.of(member))
                   .set("initial-cluster", EmbeddedMember.initialCluster(cluster))
+                  .set("bootstrap-with-quorum", "true")
                   .start());
 
       try {
