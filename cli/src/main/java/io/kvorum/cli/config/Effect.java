@@ -80,12 +80,12 @@ final class Effect {
         Stream.of(settings.get(INITIAL_CLUSTER).split(",", -1))
             .map(member -> member.split("=", 2)[0])
             .anyMatch(name -> !name.isEmpty() && !name.equals(settings.get(GeneralSettings.NAME)));
-    add(
-        "which cluster this member belongs to",
-        "",
-        listsOthers
-            || Stream.of(JOIN, DISCOVERY_SRV, DISCOVERY_ENDPOINTS)
-                .anyMatch(it -> !settings.hasDefault(it)));
+    // These conflict with a list of members, so templates leave them empty beside one.
+    boolean looksForOthers =
+        settings.hasDefault(INITIAL_CLUSTER)
+            && Stream.of(JOIN, DISCOVERY_SRV, DISCOVERY_ENDPOINTS)
+                .anyMatch(it -> !settings.hasDefault(it));
+    add("which cluster this member belongs to", "", listsOthers || looksForOthers);
     add(KvorumSettings.BOOTSTRAP_MARKER);
     add(own("standby-of"));
   }

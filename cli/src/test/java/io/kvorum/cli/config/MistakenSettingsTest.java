@@ -283,6 +283,7 @@ class MistakenSettingsTest {
         "file:data-dir:;data-dir: d",
         "ETCD_ARCHIVE=x.tar.gz",
         "--data-dir=d --name=",
+        "--initial-cluster=default=http://localhost:2380 --discovery-srv= --join=",
         "--data-dir=d ETCD_NAME='n1'",
         "--cert-file= --key-file= --trusted-ca-file= --archive-recipients= --ca-file=ca",
         "--cipher-suites= --tls-min-version= --cors=",
