@@ -17,8 +17,10 @@ public final class Utf8 {
   public static final class MalformedTextException extends IOException {
     private static final long serialVersionUID = 1;
 
-    private MalformedTextException(long line) {
-      super("line " + line + ": the text is not valid UTF-8; convert it to that encoding");
+    private MalformedTextException(long line, boolean hasNul) {
+      super(
+          "line %d: the text is not valid UTF-8%s; convert it to that encoding"
+              .formatted(line, hasNul ? ", or has a NUL character" : ""));
     }
   }
 
@@ -32,7 +34,7 @@ public final class Utf8 {
     int end = text.indexOf('\0');
     if (isMalformed || end >= 0) {
       String valid = end < 0 ? text : text.substring(0, end);
-      throw new MalformedTextException((valid + "?").lines().count());
+      throw new MalformedTextException((valid + "?").lines().count(), end >= 0);
     }
     return withoutByteOrderMark(text);
   }

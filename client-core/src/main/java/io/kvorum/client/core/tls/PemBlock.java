@@ -18,7 +18,8 @@ import java.util.regex.Pattern;
 /// @param line the number of the line with the `BEGIN` marker
 /// @param isEncrypted whether the block is a private key that needs a passphrase
 record PemBlock(String label, int line, String base64, boolean isEncrypted) {
-  private static final Pattern MARKER = Pattern.compile("-----(BEGIN|END) ([A-Z0-9 ]{1,64})-----");
+  private static final Pattern MARKER =
+      Pattern.compile("-----(BEGIN|END) ([A-Z0-9 .#]{1,64})-----");
 
   /// Includes the byte order mark of a file that was appended to one without a final line break.
   private static final Pattern SPACE = Pattern.compile("[\\s\\h\uFEFF]");

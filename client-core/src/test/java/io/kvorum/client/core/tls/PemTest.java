@@ -85,6 +85,16 @@ class PemTest {
         .hasMessage("the private key is encrypted, which is not supported");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"EC PARAMETERS", "DH PARAMETERS", "X9.42 DH PARAMETERS"})
+  void certificateFollowedByParameters_read_skipsThem(String label) throws Exception {
+    X509Bundle own = selfSigned(Algorithm.ecp256);
+    String parameters = "-----BEGIN %s-----\nMIHs\n-----END %1$s-----\n".formatted(label);
+
+    assertThat(Pem.certificates(bytes(own.getCertificatePEM() + parameters)))
+        .containsExactly(own.getCertificate());
+  }
+
   @Test
   void fileWithoutKeyOrCertificate_read_isRejectedWithReason() throws Exception {
     X509Bundle own = selfSigned(Algorithm.ecp256);
