@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// The signals and file descriptors that the job of `ctl lock` receives.
 @Tag("full")
@@ -117,6 +118,17 @@ class LockJobIT {
 
     assertThat(ctl.waitFor()).isOne();
     assertThat(directory.resolve("log")).hasContent("signal\ntidied");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "3</dev/null"})
+  void scriptWithoutInterpreterLine_run_isGivenToTheShell(String redirection) throws Exception {
+    Files.writeString(directory.resolve("job"), "echo \"$1\" >log; exit 5");
+
+    Process ctl = shell("chmod +x job; exec \"$@\" lock script -- ./job 'a b' " + redirection);
+
+    assertThat(ctl.waitFor()).isEqualTo(5);
+    assertThat(directory.resolve("log")).hasContent("a b");
   }
 
   @Test

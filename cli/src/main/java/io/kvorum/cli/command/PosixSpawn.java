@@ -30,6 +30,7 @@ final class PosixSpawn {
   private static final short POSIX_SPAWN_SETSIGMASK = 0x08;
   private static final int O_RDONLY = 0;
   private static final int ENOENT = 2;
+  private static final int ENOEXEC = 8;
   private static final int EACCES = 13;
 
   private PosixSpawn() {}
@@ -71,6 +72,10 @@ final class PosixSpawn {
               environment);
       check("posix_spawn_file_actions_destroy", actions);
       check("posix_spawnattr_destroy", attributes);
+      if (error == ENOEXEC) { // a script without `#!`, which ProcessBuilder also gives to the shell
+        Stream<String> shell = Stream.of("/bin/sh", "-c", "exec \"$0\" \"$@\"");
+        return start(Stream.concat(shell, command.stream()).toList(), variables);
+      }
       if (error != 0) {
         throw new IOException(
             "Cannot run program \"%s\": %s".formatted(command.getFirst(), describe(error)));
