@@ -77,8 +77,8 @@ final class InitialMembers {
       String urls = unconfirmed(reports);
       String waitingFor =
           urls
-              + " to confirm that the cluster is new; start every initial member, or, if none has"
-              + " ever run, set --bootstrap-with-quorum";
+              + " to confirm that the cluster is new; make every initial member reachable, or, if"
+              + " none has ever run, set --bootstrap-with-quorum";
       lifecycle.on(new LifecycleEvent.StepStarted("it is waiting for " + waitingFor));
       StartupProgressLogger wait = StartupProgressLogger.begin(waitingFor);
       try (wait) {
