@@ -24,6 +24,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /// Starts and stops members inside a long-lived process. No failure may leak a thread, file, lock
 /// or socket.
@@ -204,27 +206,33 @@ class MemberLifecycleIT {
   }
 
   /// An embedding process can give up waiting for the other members.
-  @Test
-  void otherMemberAbsent_startInterrupted_leaksNothing() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"false, waiting for the initial members", "true, joining the cluster"})
+  void otherMemberAbsent_startInterrupted_leaksNothing(boolean needsOnlyAQuorum, String activity)
+      throws Exception {
     EmbeddedMember joining = EmbeddedMember.in(directory, "joining");
     EmbeddedMember absent = EmbeddedMember.in(directory, "absent");
     Set<Thread> before = liveThreads();
 
     CompletableFuture<Throwable> failure = new CompletableFuture<>();
     try (ServerSocket listener = new ServerSocket(absent.peerPort())) {
+      KvorumServer.Builder builder =
+          joining
+              .builder(List.of(joining, absent))
+              .set("bootstrap-with-quorum", String.valueOf(needsOnlyAQuorum));
       Thread starter =
-          Thread.ofPlatform()
-              .start(() ->
-                  failure.complete(catchThrowable(() -> joining.start(List.of(joining, absent)))));
-      while (receivesHttpRequest(listener)) {
-        // The member first checks over HTTP whether it is already in the cluster, then sends Raft
-        // messages.
+          Thread.ofPlatform().start(() -> failure.complete(catchThrowable(builder::start)));
+      // The member first checks over HTTP whether it is already in the cluster. It then either
+      // keeps asking, or sends Raft messages.
+      int requests = 0;
+      while (receivesHttpRequest(listener) && (needsOnlyAQuorum || requests < 4)) {
+        requests++;
       }
       starter.interrupt();
 
       assertThat(failure.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
           .isInstanceOf(StartupException.class)
-          .hasMessage("interrupted while joining the cluster");
+          .hasMessage("interrupted while " + activity);
     }
 
     assertNoNewThreadsSince(before);
