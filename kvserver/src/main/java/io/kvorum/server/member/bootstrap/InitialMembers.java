@@ -67,7 +67,7 @@ final class InitialMembers {
       throw new DataDirectoryException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new DataDirectoryException("interrupted while waiting for the initial members", e);
+      throw new DataDirectoryException("interrupted while waiting for the initial members");
     }
   }
 
