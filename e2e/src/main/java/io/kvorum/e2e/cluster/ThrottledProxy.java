@@ -1,4 +1,4 @@
-package io.kvorum.benchmarks.emulation;
+package io.kvorum.e2e.cluster;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Forwards TCP connections between two ports of this machine, at a rate that they all share. At a
-/// gigabit per second, that takes much less CPU time than a [PeerLink].
+/// gigabit per second, that takes much less CPU time than an emulated link.
 public final class ThrottledProxy implements AutoCloseable {
   private static final int BUFFER_BYTES = 128 << 10;
 
