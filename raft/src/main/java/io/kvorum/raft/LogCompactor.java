@@ -1,5 +1,7 @@
 package io.kvorum.raft;
 
+import io.kvorum.raft.membership.Configuration;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /// Compacts the log in a crash-safe order: first persists snapshot metadata recording where the
@@ -8,28 +10,24 @@ final class LogCompactor {
   private final MemberState state;
   private OptionalLong metadataSequence = OptionalLong.empty();
   private long compactIndex;
+  private long requestedIndex;
 
   LogCompactor(MemberState state) {
     this.state = state;
   }
 
   /// Compacts the log up to `index`, which the state store has persisted, except for the entries
-  /// retained for slow followers. The snapshot metadata must carry the configuration in effect at
-  /// its own index, so if the configuration has changed since then, compaction is deferred to a
-  /// later call.
+  /// retained for slow followers. If a compaction is in progress, this one follows it.
   void onStateDurable(long index) {
+    requestedIndex = index;
     LogView log = state.log();
     long target = Math.min(index, log.lastCompactableIndex());
-    if (metadataSequence.isEmpty()
-        && target > log.base().index()
-        && target >= state.configurationIndex()) {
+    Optional<Configuration> configuration = state.configurationAt(target);
+    if (metadataSequence.isEmpty() && target > log.base().index() && configuration.isPresent()) {
       compactIndex = target;
-      metadataSequence =
-          OptionalLong.of(
-              state
-                  .writes()
-                  .addSnapshotMetadata(
-                      new SnapshotMetadata(log.idAt(target), state.configuration())));
+      SnapshotMetadata metadata = new SnapshotMetadata(log.idAt(target), configuration.get());
+      metadataSequence = OptionalLong.of(state.writes().addSnapshotMetadata(metadata));
+      requestedIndex = 0;
     }
   }
 
@@ -46,6 +44,7 @@ final class LogCompactor {
         state.log().compactTo(compactIndex);
         state.effects().compactLogTo(compactIndex);
       }
+      onStateDurable(requestedIndex);
     }
   }
 }

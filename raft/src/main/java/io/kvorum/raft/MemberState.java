@@ -4,7 +4,10 @@ import io.kvorum.common.Invariant;
 import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.quorum.Quorum;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /// The Raft state shared by all roles: term and vote, log, configuration, and the written,
 /// committed and applied indexes. Roles mutate this state and record the resulting work in its
@@ -18,10 +21,13 @@ final class MemberState {
   private final CommitTracker commits;
   private final HeldMessages heldMessages = new HeldMessages();
   private final Effects effects = new Effects();
+
+  /// The configurations since the start of the log, or of this process, by their first index.
+  private final NavigableMap<Long, Configuration> configurations = new TreeMap<>();
+
   private TermAndVote termAndVote;
   private Configuration configuration;
   private Quorum quorum;
-  private long configurationIndex;
 
   MemberState(MemberId self, RaftOptions options, InitialState initialState, LogView log) {
     this.self = self;
@@ -34,7 +40,7 @@ final class MemberState {
     this.commits =
         new CommitTracker(log, options.limits(), committed, initialState.applied().index());
     this.configuration = initialState.configuration();
-    this.configurationIndex = initialState.applied().index();
+    configurations.put(initialState.applied().index(), configuration);
     this.quorum = Quorum.of(configuration);
   }
 
@@ -100,10 +106,10 @@ final class MemberState {
     return configuration;
   }
 
-  /// The index of the entry that established the current configuration. After a restart this is the
-  /// applied index at startup, which can be higher.
-  long configurationIndex() {
-    return configurationIndex;
+  /// The configuration that was in effect at an applied index. It is unknown for those that were
+  /// applied before this process started.
+  Optional<Configuration> configurationAt(long index) {
+    return Optional.ofNullable(configurations.floorEntry(index)).map(Map.Entry::getValue);
   }
 
   Quorum quorum() {
@@ -117,12 +123,16 @@ final class MemberState {
 
   void setConfiguration(long index, Configuration newConfiguration) {
     Invariant.check(
-        index > configurationIndex,
+        index > configurations.lastKey(),
         "configuration at index %d is not newer than the current one at index %d",
         index,
-        configurationIndex);
+        configurations.lastKey());
     configuration = newConfiguration;
-    configurationIndex = index;
+    configurations.put(index, newConfiguration);
+    Long atBase = configurations.floorKey(log.base().index());
+    if (atBase != null) {
+      configurations.headMap(atBase).clear();
+    }
     quorum = Quorum.of(newConfiguration);
   }
 

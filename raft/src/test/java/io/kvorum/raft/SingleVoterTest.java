@@ -377,6 +377,34 @@ class SingleVoterTest {
     assertThat(small.base()).isEqualTo(new EntryId(2, 18));
   }
 
+  /// raft-S10: neither a later membership change nor a compaction in progress holds the log.
+  @Test
+  void configurationChangedSince_stateDurableTwice_compactsWithTheEarlierConfiguration() {
+    SimulatedMember small =
+        new SimulatedMember(
+            SELF, OPTIONS.withRetention(new RaftOptions.Retention(4, 1 << 20)), SINGLE_VOTER);
+    small.syncAll();
+    for (int i = 0; i < 20; i++) {
+      small.propose(i, "v" + i);
+    }
+    small.syncAll();
+    small.applyAll();
+    ConfigChange change = new Alter(List.of(new AddVoter(new MemberId(8))), Transition.AUTOMATIC);
+    small.step(new Input.ProposeConfigChange(20, change, ByteString.copyFromUtf8("add")));
+    small.syncAll();
+    small.step(
+        new Input.ConfigurationApplied(23, Configuration.ofVoters(List.of(SELF, new MemberId(8)))));
+    small.applyAll();
+
+    small.step(new Input.StateDurable(10));
+    small.step(new Input.StateDurable(15));
+    small.syncAll();
+
+    assertThat(small.durableMarker())
+        .contains(new SnapshotMetadata(new EntryId(2, 15), SINGLE_VOTER));
+    assertThat(small.base()).isEqualTo(new EntryId(2, 15));
+  }
+
   /// raft-S13.
   @Test
   void retainedTail_discarded_isCompactedOnlyAsFarAsItIsApplied() {
