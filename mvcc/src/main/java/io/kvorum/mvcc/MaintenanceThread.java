@@ -7,6 +7,7 @@ import io.kvorum.mvcc.rocks.StateDb;
 import io.kvorum.mvcc.rocks.StateRecord;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -28,8 +29,10 @@ final class MaintenanceThread implements Executor, AutoCloseable {
   private final PurgeQueue purgeQueue;
   private final Supplier<PinnedState> latestState;
   private final FailureLatch failureLatch;
-  private final ScheduledExecutorService executor =
-      Executors.newSingleThreadScheduledExecutor(Threads.factory("state-files"));
+  private final ExecutorService executor =
+      Executors.newSingleThreadExecutor(Threads.factory("state-files"));
+  private final ScheduledExecutorService errorPolls =
+      Executors.newSingleThreadScheduledExecutor(Threads.factory("state-errors"));
 
   MaintenanceThread(
       PurgeQueue purgeQueue, Supplier<PinnedState> latestState, FailureLatch failureLatch) {
@@ -37,11 +40,12 @@ final class MaintenanceThread implements Executor, AutoCloseable {
     this.latestState = latestState;
     this.failureLatch = failureLatch;
     var unused =
-        executor.scheduleWithFixedDelay(
+        errorPolls.scheduleWithFixedDelay(
             this::checkBackgroundErrors, ERROR_POLL_SECONDS, ERROR_POLL_SECONDS, TimeUnit.SECONDS);
   }
 
-  /// Polled so that an idle store detects a failed compaction before its next write.
+  /// Polled so that an idle store detects a failed compaction before its next write. It has its own
+  /// thread, because a step can be waiting for that very compaction.
   private void checkBackgroundErrors() {
     runGuarded(
         () -> withCurrentDb((db, ignored) -> db.engine().checkBackgroundErrors()),
@@ -126,6 +130,8 @@ final class MaintenanceThread implements Executor, AutoCloseable {
 
   @Override
   public void close() {
-    executor.close();
+    try (errorPolls) {
+      executor.close();
+    }
   }
 }

@@ -126,6 +126,28 @@ class SstCorruptionTest {
     assertThat(whileIdle.get(60, TimeUnit.SECONDS)).hasMessageContaining(".sst");
   }
 
+  /// A flush waits for as long as a compaction fails, if that has left too many files.
+  @Test
+  void corruptBlock_compactedWhileAFlushWaits_failsTheStore() throws Exception {
+    CompletableFuture<Void> release = new CompletableFuture<>();
+    store.store().addDurableIndexListener(_ -> release.join());
+    store.store().flushAsync();
+    try {
+      var _ =
+          catchThrowable(() -> {
+            for (int files = 0; files < 6; files++) {
+              store.put("a", "first");
+              store.put("n", "behind the damaged key");
+              store.store().database().engine().flush();
+            }
+          });
+
+      assertThat(failure.get(60, TimeUnit.SECONDS)).hasMessageContaining(".sst");
+    } finally {
+      release.complete(null);
+    }
+  }
+
   @Test
   void corruptBlock_checkpointVerified_isRejected() {
     Path checkpoint = directory.resolve("checkpoint");
