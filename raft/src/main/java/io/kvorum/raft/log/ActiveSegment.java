@@ -84,7 +84,7 @@ final class ActiveSegment implements Closeable {
   /// Writes the completed frames to the file without syncing. Returns the number of bytes written.
   int write() throws IOException {
     int bytes = buffer.bytes();
-    buffer.writeTo(file, salt, writtenBytes);
+    buffer.writeTo(file, header.capacity(), salt, writtenBytes);
     writtenBytes += bytes;
     return bytes;
   }

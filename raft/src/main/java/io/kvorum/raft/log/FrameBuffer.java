@@ -75,8 +75,8 @@ final class FrameBuffer {
   }
 
   /// Writes the completed frames to a segment at `offset`, and clears the buffer.
-  void writeTo(LogFile file, int salt, long offset) throws IOException {
-    Sectors.write(file, salt, offset, buffer.flip(), sectors);
+  void writeTo(LogFile file, long fileBytes, int salt, long offset) throws IOException {
+    Sectors.write(file, fileBytes, salt, offset, buffer.flip(), sectors);
     if (buffer.capacity() > MAX_RETAINED_BYTES) {
       buffer = ByteBuffer.allocateDirect(INITIAL_BYTES);
     }

@@ -22,7 +22,10 @@ final class Sectors {
 
   static final int DATA_BYTES = BYTES - 2 * Integer.BYTES;
 
-  private static final byte[] PADDING = new byte[DATA_BYTES];
+  /// The kernel reads a page that is not in memory before it changes a part of it.
+  static final int PAGE_BYTES = 4096;
+
+  private static final byte[] PADDING = new byte[PAGE_BYTES];
 
   private Sectors() {}
 
@@ -46,22 +49,30 @@ final class Sectors {
     return dataBytes(fileBytes(offset));
   }
 
-  /// Appends `data` at `offset`, and pads the last sector with zeros.
+  /// Appends `data` at `offset`, and pads the last sector with zeros. A write that begins a page
+  /// fills the rest of it with sectors that have no stamp.
   ///
-  /// @param scratch a buffer of at least one sector, whose capacity limits the size of each write
-  static void write(LogFile file, int salt, long offset, ByteBuffer data, ByteBuffer scratch)
+  /// @param fileBytes the size of the file, which that padding does not exceed
+  /// @param scratch a buffer of whole pages, whose capacity limits the size of each write
+  static void write(
+      LogFile file, long fileBytes, int salt, long offset, ByteBuffer data, ByteBuffer scratch)
       throws IOException {
     long position = position(offset);
     int room = DATA_BYTES - (int) (offset % DATA_BYTES);
     while (data.hasRemaining()) {
-      scratch.clear();
-      while (data.hasRemaining() && scratch.remaining() >= BYTES) {
+      int skippedBytes = (int) (position % PAGE_BYTES);
+      scratch.clear().limit(scratch.capacity() - skippedBytes);
+      while (data.hasRemaining() && scratch.hasRemaining()) {
         int bytes = Math.min(room, data.remaining());
         scratch.put(scratch.position(), data, data.position(), bytes);
         data.position(data.position() + bytes);
         scratch.position(scratch.position() + bytes);
         scratch.put(PADDING, 0, room - bytes).putInt(salt).putInt(salt);
         room = DATA_BYTES;
+      }
+      if (skippedBytes == 0 || skippedBytes + scratch.position() > PAGE_BYTES) {
+        long end = position + scratch.position();
+        scratch.put(PADDING, 0, Math.clamp(fileBytes - end, 0, Math.floorMod(-end, PAGE_BYTES)));
       }
       file.writeFully(scratch.flip(), position);
       position += scratch.limit();

@@ -365,7 +365,7 @@ class LogCorruptionTest {
       throws IOException {
     int salt = SegmentReader.open(files, segment).header().salt();
     LogFile file = files.open(LogFileNames.segment(segment));
-    Sectors.write(file, salt, offset, data.duplicate(), ByteBuffer.allocate(Sectors.BYTES));
+    Sectors.write(file, 0, salt, offset, data.duplicate(), ByteBuffer.allocate(Sectors.PAGE_BYTES));
   }
 
   private static byte[] fullSegment() {
