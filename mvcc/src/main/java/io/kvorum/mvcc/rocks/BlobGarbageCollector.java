@@ -1,5 +1,6 @@
 package io.kvorum.mvcc.rocks;
 
+import java.util.List;
 import org.rocksdb.MutableColumnFamilyOptions;
 
 /// Decides when RocksDB relocates the surviving values in the oldest blob files, so that those
@@ -12,8 +13,13 @@ final class BlobGarbageCollector {
   /// two relocated bytes for each byte reclaimed.
   private static final double MAX_GARBAGE_RATIO = 1.0 / 3;
 
-  /// Less garbage than this is not worth collecting.
+  /// Less garbage than this is not worth collecting, unless it exceeds an eighth of the free space.
   private static final long MIN_GARBAGE_BYTES = 64L << 20;
+
+  private static final long FREE_SPACE_DIVISOR = 8;
+
+  /// What a step leaves for the next segment of the log.
+  private static final long RESERVE_BYTES = 16L << 20;
 
   /// Every flush creates a blob file, however small. They are merged once there are this many, plus
   /// one for each [#MIN_AVERAGE_FILE_BYTES].
@@ -25,7 +31,7 @@ final class BlobGarbageCollector {
   private static final long MAX_STEP_DIVISOR = 4;
 
   /// Bounds the time for which a step occupies RocksDB's compaction thread.
-  private static final long MAX_STEP_FILES = 16;
+  private static final int MAX_STEP_FILES = 16;
 
   private BlobGarbageCollector() {}
 
@@ -48,19 +54,38 @@ final class BlobGarbageCollector {
   static boolean step(RocksEngine db) {
     long files = db.blobFileCount();
     long bytes = db.property(ColumnFamily.VALUE, "rocksdb.live-blob-file-size");
-    if (garbageBytes(db) <= Math.max(MIN_GARBAGE_BYTES, bytes * MAX_GARBAGE_RATIO)
+    long spareBytes = spareBytes(db);
+    long minGarbageBytes = Math.clamp(spareBytes / FREE_SPACE_DIVISOR, 0, MIN_GARBAGE_BYTES);
+    if (garbageBytes(db) <= Math.max(minGarbageBytes, bytes * MAX_GARBAGE_RATIO)
         && files <= MAX_SMALL_FILES + bytes / MIN_AVERAGE_FILE_BYTES) {
       return false;
     }
-    // Survivors are copied before their files are deleted, and a full disk would stop the member.
-    long affordableFiles = spareBytes(db) / 2 / RocksDbConfig.BLOB_FILE_BYTES;
     long stepFiles =
-        Math.min(affordableFiles, Math.clamp(files / MAX_STEP_DIVISOR, 1, MAX_STEP_FILES));
-    if (stepFiles <= 0) {
+        countAffordableFiles(
+            db.oldestBlobFileSizes(Math.clamp(files / MAX_STEP_DIVISOR, 1, MAX_STEP_FILES)),
+            bytes - garbageBytes(db),
+            spareBytes);
+    if (stepFiles == 0) {
       return false;
     }
     relocate(db, Math.min(1, (stepFiles + 0.5) / files)); // RocksDB rounds down to whole files
     return true;
+  }
+
+  /// Survivors are copied before their files are deleted, and a full disk would stop the member. A
+  /// step may take half of the spare space. The first file may take more, or a nearly full disk
+  /// would stay so.
+  private static int countAffordableFiles(List<Long> fileSizes, long liveBytes, long spareBytes) {
+    int count = 0;
+    long bytes = 0;
+    for (long size : fileSizes) {
+      bytes = Math.min(bytes + size, liveBytes);
+      if (bytes > spareBytes / 2 && (count > 0 || bytes > spareBytes - RESERVE_BYTES)) {
+        break;
+      }
+      count++;
+    }
+    return count;
   }
 
   /// Collects all garbage by rewriting every value.

@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -489,6 +490,16 @@ final class RocksEngine implements StorageEngine {
   /// Returns the number of blob files in the current version.
   long blobFileCount() {
     return property(ColumnFamily.VALUE, "rocksdb.num-blob-files");
+  }
+
+  /// Returns the sizes of the first `limit` blob files of the current version, oldest first.
+  List<Long> oldestBlobFileSizes(int limit) {
+    return liveFiles().stream()
+        .filter(name -> name.endsWith(".blob"))
+        .sorted(Comparator.comparingInt(String::length)) // a number can outgrow its six digits
+        .limit(limit)
+        .map(name -> location.resolve(name).toFile().length()) // 0 if it has just been deleted
+        .toList();
   }
 
   long property(ColumnFamily columnFamily, String name) {
