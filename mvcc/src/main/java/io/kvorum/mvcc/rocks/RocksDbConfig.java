@@ -42,7 +42,7 @@ final class RocksDbConfig implements AutoCloseable {
   private static final long BLOB_INDEX_BLOCK_BYTES = 4 << 10;
   // Blob pointers are so small that a file of the default size would have a filter of 3 MiB.
   private static final long BLOB_INDEX_FILE_BYTES = 4L << 20;
-  static final long BLOB_FILE_BYTES = 32L << 20;
+  private static final long BLOB_FILE_BYTES = 32L << 20;
   private static final String BOTTOMMOST_COMPACTION_DELAY = "bottommost_file_compaction_delay";
   private static final String UNCACHE_AGGRESSIVENESS = "uncache_aggressiveness";
 
@@ -61,7 +61,13 @@ final class RocksDbConfig implements AutoCloseable {
   private static final long BASE_LEVEL_BYTES = 64L << 20;
   private static final int LEVEL_FANOUT = 4;
 
-  private static final int BACKGROUND_JOBS = 2;
+  /// One flushes, and the others compact. More would only compete for the disk.
+  private static final int BACKGROUND_JOBS =
+      Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 2, 4);
+
+  /// What a flush or compaction has on its way to the disk, and a sync of the log may wait for.
+  private static final long BYTES_PER_SYNC = 1L << 20;
+
   static final long MANIFEST_ROLLOVER_BYTES = 4L << 20;
   private static final int MAX_INFO_LOGS = 2;
   private static final long MAX_INFO_LOG_BYTES = 1 << 20;
@@ -96,6 +102,8 @@ final class RocksDbConfig implements AutoCloseable {
         .setAvoidFlushDuringShutdown(true)
         .setAllowConcurrentMemtableWrite(false)
         .setMaxBackgroundJobs(BACKGROUND_JOBS)
+        .setBytesPerSync(BYTES_PER_SYNC)
+        .setStrictBytesPerSync(true)
         .setMaxOpenFiles(-1)
         .setWriteBufferManager(memory.writeBufferManager())
         .setSstFileManager(register(newSstFileManager()))
