@@ -14,13 +14,16 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /// An on-disk checkpoint and the members that still need it. A member needs it while a transfer is
 /// in progress, or while the checkpoint is reserved for that member and the core has yet to offer
 /// it, or while that member could resume an interrupted transfer. Mutable state is confined to the
-/// `snapshots` thread.
+/// `snapshots` thread, except where it says otherwise.
 final class OutgoingSnapshot {
   private final SnapshotId id;
   private final Path directory;
@@ -30,6 +33,12 @@ final class OutgoingSnapshot {
   private final Map<MemberId, Long> reservedUntilNanos = new TreeMap<>();
   private final Map<MemberId, Long> resumableUntilNanos = new TreeMap<>();
   private final Set<MemberId> receivers = new TreeSet<>();
+
+  /// How many of the files each running transfer has finished with. Its own thread updates that.
+  private final Map<MemberId, Integer> sentFiles = new ConcurrentHashMap<>();
+
+  private final ReentrantLock deletionLock = new ReentrantLock();
+  private volatile int deletedFiles;
 
   private OutgoingSnapshot(
       SnapshotId id,
@@ -86,8 +95,48 @@ final class OutgoingSnapshot {
 
   /// Whether this snapshot satisfies the request (raft-S1, raft-S2).
   boolean satisfies(SnapshotRequest request) {
-    return index() >= request.minIndex()
+    return isWhole()
+        && index() >= request.minIndex()
         && metadata.configuration().members().contains(request.peer());
+  }
+
+  boolean isWhole() {
+    return deletedFiles == 0;
+  }
+
+  /// Records that the transfer to `peer` needs none of the first `count` files. Thread-safe.
+  void onFilesSent(MemberId peer, int count) {
+    sentFiles.put(peer, count);
+  }
+
+  /// Deletes the files that every running transfer has sent, unless another is about to begin. They
+  /// are links, which keep the store's replaced files on disk.
+  void deleteSentFiles() throws IOException {
+    int count =
+        receivers.stream().mapToInt(peer -> sentFiles.getOrDefault(peer, 0)).min().orElse(0);
+    if (reservedUntilNanos.isEmpty() && deletionLock.tryLock()) {
+      try {
+        for (int file = deletedFiles; file < count; file++) {
+          deletedFiles = file + 1;
+          Files.delete(directory.resolve(files.get(file).name()));
+        }
+      } finally {
+        deletionLock.unlock();
+      }
+    }
+  }
+
+  /// Passes the directory to `reader` if it has all its files, and keeps them meanwhile.
+  /// Thread-safe.
+  void readIfWhole(Consumer<Path> reader) {
+    deletionLock.lock();
+    try {
+      if (isWhole()) {
+        reader.accept(directory);
+      }
+    } finally {
+      deletionLock.unlock();
+    }
   }
 
   /// Reserves the checkpoint for `peer` until `untilNanos`.
@@ -120,12 +169,14 @@ final class OutgoingSnapshot {
 
   void finishTransfer(MemberId peer) {
     Invariant.check(receivers.remove(peer), "snapshot %s is not being sent to %s", id, peer);
+    sentFiles.remove(peer);
   }
 
   boolean isNeeded(long nowNanos, Predicate<MemberId> isWorthResuming) {
     resumableUntilNanos.values().removeIf(until -> until - nowNanos <= 0);
     resumableUntilNanos.keySet().removeIf(isWorthResuming.negate());
     reservedUntilNanos.values().removeIf(until -> until - nowNanos <= 0);
-    return !reservedUntilNanos.isEmpty() || !resumableUntilNanos.isEmpty() || !receivers.isEmpty();
+    boolean isWanted = !reservedUntilNanos.isEmpty() || !resumableUntilNanos.isEmpty();
+    return (isWanted && isWhole()) || !receivers.isEmpty();
   }
 }

@@ -97,6 +97,7 @@ public final class OutgoingSnapshotRegistry {
   Optional<OutgoingSnapshot> findReserved(MemberId peer, SnapshotMetadata metadata) {
     return snapshots.stream()
         .filter(snapshot -> snapshot.metadata().equals(metadata) && snapshot.isReservedFor(peer))
+        .filter(OutgoingSnapshot::isWhole)
         .filter(snapshot -> snapshot.extent() == extentFor(peer) && !snapshot.isBeingSentTo(peer))
         .findFirst();
   }
@@ -129,10 +130,11 @@ public final class OutgoingSnapshotRegistry {
 
   /// Stops the member if the checkpoint's files are corrupt. Called on the sending thread.
   void verify(OutgoingSnapshot snapshot) {
-    store.verifyOutgoing(snapshot.directory());
+    snapshot.readIfWhole(store::verifyOutgoing);
   }
 
-  /// Deletes the checkpoints that are no longer needed.
+  /// Deletes the checkpoints that are no longer needed, and if the disk is short of space, the
+  /// files that have been sent (raft-S15).
   void sweep() {
     long nowNanos = nanoClock.getAsLong();
     snapshots.removeIf(snapshot -> {
@@ -143,6 +145,17 @@ public final class OutgoingSnapshotRegistry {
       return !isNeeded;
     });
     updatePinnedIndex();
+    if (peers.isDiskNeeded()) {
+      snapshots.forEach(OutgoingSnapshotRegistry::deleteSentFiles);
+    }
+  }
+
+  private static void deleteSentFiles(OutgoingSnapshot snapshot) {
+    try {
+      snapshot.deleteSentFiles();
+    } catch (IOException e) {
+      LOG.atWarn().setCause(e).log("failed to delete a sent file of an outgoing snapshot");
+    }
   }
 
   private boolean isWorthResuming(OutgoingSnapshot snapshot, MemberId peer) {

@@ -64,6 +64,7 @@ final class OutgoingStream {
       if (!completedFiles.contains(file)) {
         send(file);
       }
+      snapshot.onFilesSent(offer.to(), file + 1);
     }
     mayBeCorrupt = true;
     switch (awaitResponse()) {

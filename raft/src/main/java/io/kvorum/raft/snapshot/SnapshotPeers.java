@@ -13,6 +13,9 @@ public interface SnapshotPeers {
   /// Reports that the transfer of the checkpoint at `index` has failed.
   void onInterrupted(MemberId peer, long index);
 
+  /// Whether this member is so short of disk space that no transfer can be resumed.
+  boolean isDiskNeeded();
+
   /// Whether to keep a checkpoint, and the log after it, for a peer whose transfer has failed.
   boolean isWorthResuming(MemberId peer, long index, long sizeBytes);
 }

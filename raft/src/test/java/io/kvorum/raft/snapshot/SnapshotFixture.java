@@ -66,6 +66,7 @@ public final class SnapshotFixture implements AutoCloseable {
   private final Semaphore timeouts = new Semaphore(0);
   volatile boolean isReceiverUp = true;
   volatile boolean isWorthResuming = true;
+  volatile boolean isDiskNeeded;
   private final LongSupplier systemClock = System::nanoTime;
   private final AtomicLong skippedNanos = new AtomicLong();
 
@@ -143,6 +144,11 @@ public final class SnapshotFixture implements AutoCloseable {
 
     @Override
     public void onInterrupted(MemberId peer, long index) {}
+
+    @Override
+    public boolean isDiskNeeded() {
+      return isDiskNeeded;
+    }
 
     @Override
     public boolean isWorthResuming(MemberId peer, long index, long sizeBytes) {

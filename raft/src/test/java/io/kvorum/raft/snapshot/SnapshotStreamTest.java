@@ -33,6 +33,7 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -475,6 +476,26 @@ class SnapshotStreamTest {
 
     assertThat(fixture.senderState.verifications).hasValue(1);
     assertThat(fixture.receiverState.diskFailures).isEmpty();
+  }
+
+  /// raft-S15. A verification would take the missing files for damage, and stop the sender.
+  @Test
+  void senderIsShortOfSpace_filesSentButRejected_deletesThemAndStartsOver() throws Exception {
+    fixture.isDiskNeeded = true;
+    fixture.receiverState.isFailing = true;
+    fixture.receiverState.onVerify =
+        () -> {
+          while (Files.exists(fixture.senderDirectory.outgoing(1).resolve("CURRENT"))) {
+            LockSupport.parkNanos(10_000_000);
+          }
+        };
+
+    assertThat(fixture.deliver()).isEqualTo(Delivery.FAILED);
+
+    assertThat(fixture.senderState.verifications).hasValue(0);
+    fixture.receiverState.isFailing = false;
+    assertThat(fixture.deliver()).isEqualTo(Delivery.DELIVERED);
+    fixture.assertDelivered();
   }
 
   @Test

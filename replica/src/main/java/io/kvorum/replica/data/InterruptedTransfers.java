@@ -51,6 +51,10 @@ final class InterruptedTransfers {
     });
   }
 
+  synchronized boolean isDiskNeeded() {
+    return isDiskNeeded;
+  }
+
   synchronized boolean isWorthResuming(MemberId peer, long index, long sizeBytes) {
     return !isDiskNeeded
         && indexes.getOrDefault(peer, -1L) == index

@@ -88,13 +88,15 @@ final class LogRetention {
   synchronized long discardIndex(long durableIndex, long pinnedIndex, DiskSpace disk) {
     long discardIndex = durableIndex;
     long oldestIndex = Math.min(durableIndex, pinnedIndex);
-    if (fits(oldestIndex, durableIndex, disk)) {
+    if (fits(oldestIndex, durableIndex, disk) || fitsAfterSnapshot(oldestIndex, disk)) {
       discardIndex = oldestIndex;
     }
     for (Map.Entry<MemberId, Peer> entry : peers.entrySet()) {
       Peer peer = entry.getValue();
       long index = Math.max(peer.index, peer.snapshotIndex);
-      if (isWorthKeeping(entry.getKey(), peer, index) && fits(index, durableIndex, disk)) {
+      if (isWorthKeeping(entry.getKey(), peer, index)
+          && (fits(index, durableIndex, disk)
+              || (peer.allowanceBytes > 0 && fitsAfterSnapshot(index, disk)))) {
         discardIndex = Math.min(discardIndex, index);
       }
     }
@@ -126,5 +128,12 @@ final class LogRetention {
     long retainedBytes = bytes - Math.min(bytes, sources.bytesAfter().applyAsLong(durableIndex));
     long spareBytes = disk.freeBytes() - DiskBudget.headroomBytes(disk.reserveBytes());
     return !disk.isKnown() || retainedBytes <= Math.max(spareBytes, limits.segmentBytes());
+  }
+
+  /// Without the entries after it, a snapshot is useless, and so would be the next one. So they are
+  /// kept until the disk is about to be nearly full.
+  private boolean fitsAfterSnapshot(long index, DiskSpace disk) {
+    return sources.bytesAfter().applyAsLong(index) != Long.MAX_VALUE
+        && disk.freeBytes() > disk.reserveBytes() + disk.reserveBytes() / 8;
   }
 }

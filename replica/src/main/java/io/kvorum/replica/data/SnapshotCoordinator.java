@@ -196,6 +196,11 @@ public final class SnapshotCoordinator implements AutoCloseable {
     }
 
     @Override
+    public boolean isDiskNeeded() {
+      return interrupted.isDiskNeeded();
+    }
+
+    @Override
     public boolean isWorthResuming(MemberId peer, long index, long sizeBytes) {
       return interrupted.isWorthResuming(peer, index, sizeBytes);
     }

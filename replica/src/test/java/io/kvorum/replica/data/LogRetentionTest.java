@@ -80,15 +80,20 @@ class LogRetentionTest {
   }
 
   @Test
-  void diskFills_logIsKeptForAPeerAndASnapshot_bothYield() {
+  void diskFills_logIsKeptForAPeerAndASnapshot_thePeersYieldsFirst() {
     storeMib = 500;
     disk = new DiskSpace(400 * MIB, 100 * MIB, false);
-    writeAndFlush(200, 0);
+    writeAndFlush(200, 50);
     assertThat(firstIndex).isOne();
 
-    disk = new DiskSpace(300 * MIB, 100 * MIB, false);
-    writeAndFlush(0, 0);
+    disk = new DiskSpace(113 * MIB, 100 * MIB, false);
+    writeAndFlush(0, 50);
+    retention.onSnapshotDelivered(PEER, 50);
+    writeAndFlush(0, NOT_PINNED);
+    assertThat(firstIndex).isEqualTo(51);
 
+    disk = new DiskSpace(112 * MIB, 100 * MIB, false);
+    writeAndFlush(0, 50);
     assertThat(firstIndex).isEqualTo(201);
   }
 

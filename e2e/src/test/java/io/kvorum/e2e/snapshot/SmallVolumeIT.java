@@ -1,0 +1,139 @@
+package io.kvorum.e2e.snapshot;
+
+import static io.kvorum.common.PortReservations.loopbackPort;
+import static io.kvorum.e2e.Polling.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.kvorum.common.FileOperations;
+import io.kvorum.e2e.Tmpfs;
+import io.kvorum.e2e.cluster.Cluster;
+import io.kvorum.e2e.cluster.ClusterMember;
+import io.kvorum.e2e.cluster.ThrottledProxy;
+import io.kvorum.proto.etcd.CompactionRequest;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Tests that members get by on volumes of a few times their store's size, without an operator
+/// (decision 11).
+@Tag("full")
+class SmallVolumeIT {
+  private static final int VALUE_BYTES = 100_000;
+  private static final int VALUES_PER_COMPACTION = 100;
+
+  @TempDir private Path directory;
+  private final SplittableRandom random = new SplittableRandom(Long.getLong("kvorum.seed", 1));
+  private int writes;
+  private int refusals;
+
+  @BeforeEach
+  void check() throws Exception {
+    assumeTrue(
+        Tmpfs.isAvailable(directory),
+        "needs to mount a tmpfs: run as root with the capability SYS_ADMIN");
+  }
+
+  /// The link is barely faster than the writes, so the store is replaced twice during the transfer.
+  @Test
+  void followerNeedsASnapshot_slowLinkAndSteadyWrites_returnsWithOneTransfer() throws Exception {
+    int keys = 400;
+    try (Cluster cluster = Cluster.builder(directory).diskMebibytes(300).stableLeader().start()) {
+      ClusterMember leader = cluster.leader();
+      ClusterMember follower = cluster.followers().getFirst();
+      follower.stop();
+      for (int i = 0; i < 4 * keys; i++) {
+        write(leader, i < keys ? i : random.nextInt(keys));
+        Thread.sleep(10);
+      }
+      refusals = 0;
+      int port = loopbackPort();
+
+      try (var _ = new ThrottledProxy(URI.create(follower.peerUrl()).getPort(), port, 24e6)) {
+        follower.start("--listen-peer-urls=http://127.0.0.1:" + port);
+        long startNanos = System.nanoTime();
+        for (int i = 0; follower.countLogLines("ready to serve client requests") < 2; i++) {
+          assertThat(i).as("writes, 20 per second, until the follower is back").isLessThan(4_000);
+          write(leader, random.nextInt(keys));
+          Thread.sleep(Duration.ofMillis(50L * i).minusNanos(System.nanoTime() - startNanos));
+        }
+
+        assertThat(follower.receivedSnapshots()).isOne();
+        assertThat(leader.countLogLines("sending snapshot")).isOne();
+        assertThat(refusals).isZero();
+      }
+    }
+  }
+
+  @Test
+  void storeIsRewrittenUntilPutsAreRefused_leftAlone_acceptsThemAgain() throws Exception {
+    int keys = 388;
+    try (Cluster cluster = Cluster.builder(directory).size(1).diskMebibytes(270).start()) {
+      ClusterMember member = cluster.member(0);
+      for (int i = 0; i < keys; i++) {
+        write(member, i);
+      }
+      for (int round = 0; round < 3; round++) {
+        long startNanos = System.nanoTime();
+        refusals = 0;
+        for (int i = 0; i < 3_000 && refusals == 0; i++) {
+          write(member, random.nextInt(keys));
+          Thread.sleep(Duration.ofMillis(10L * i / 3).minusNanos(System.nanoTime() - startNanos));
+        }
+
+        await("puts are accepted")
+            .during(Duration.ofSeconds(2))
+            .until(() -> member.process().metric("kvorum_disk_rejecting_writes") == 0);
+      }
+    }
+  }
+
+  @Test
+  void learnerNeverCame_removed_itsLogIsReleasedWithoutFurtherWrites() throws Exception {
+    try (Cluster cluster = Cluster.builder(directory).size(1).start()) {
+      ClusterMember member = cluster.member(0);
+      for (int key = 0; key < 300; key++) {
+        write(member, key);
+      }
+      ClusterMember learner = cluster.addLearner("absent");
+      for (int key = 300; key < 1_800; key++) {
+        write(member, key);
+      }
+      assertThat(countSegments(member)).isGreaterThan(8);
+
+      cluster.removeMember(learner);
+
+      await("the log is released").until(() -> countSegments(member) <= 3);
+    }
+  }
+
+  private static long countSegments(ClusterMember member) throws IOException {
+    return FileOperations.list(member.dataDirectory().resolve("member/wal")).stream()
+        .filter(file -> file.toString().endsWith(".segment"))
+        .count();
+  }
+
+  /// Puts a value that does not compress, and sometimes compacts the history.
+  private void write(ClusterMember member, int key) {
+    byte[] value = new byte[VALUE_BYTES];
+    random.nextBytes(value);
+    try {
+      long revision = CatchUpWorkload.put(member, "k" + key, ByteString.copyFrom(value));
+      if (++writes % VALUES_PER_COMPACTION == 0) {
+        var _ = member.kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
+      }
+    } catch (StatusRuntimeException e) {
+      assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+      refusals++;
+    }
+  }
+}
