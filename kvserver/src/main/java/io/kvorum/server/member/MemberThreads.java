@@ -26,8 +26,8 @@ public final class MemberThreads {
 
   private static final int MAX_QUEUED_HASHES = 16;
 
-  /// Small reads are mostly I/O-bound, so the pool can be larger than the core count.
-  private static final int MIN_SMALL_READ_THREADS = 4;
+  /// Small reads mostly wait for the disk, and a cloud volume rewards this many (decision 35).
+  private static final int MIN_SMALL_READ_THREADS = 32;
 
   private final ExecutorService hashes;
   private final Pools pools;
