@@ -116,6 +116,7 @@ final class ApplierView implements AutoCloseable {
   PinnedState pin(StateRecord committedState, DecodedAuth auth) {
     return new PinnedState(
         committedState,
+        latestRecords.endBatch(),
         db.newSnapshotView(),
         blocks.publish(),
         isRebasing ? new RecordCache(0) : cache,

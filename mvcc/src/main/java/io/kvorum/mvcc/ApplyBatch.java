@@ -58,6 +58,12 @@ public final class ApplyBatch {
     return view.counters.lastDeleteRevision;
   }
 
+  /// Lets the following commands of this batch take records from a finished prefetch.
+  public void use(Prefetch records) {
+    checkOpen();
+    view.latestRecords.use(records);
+  }
+
   /// Begins the write transaction for one command. If it creates a revision, `metadata` is stored
   /// with it, with the time raised to that of the previous revision if it is slightly behind
   /// (mvcc-T1).
@@ -80,7 +86,7 @@ public final class ApplyBatch {
 
   /// Records a change made by the open transaction.
   void onChange(KeyWriter.Update update) {
-    collector.add(update);
+    collector.add(update, view.latestRecords);
     if (view.rows.spillableBytes() > store.options().spillThresholdBytes()) {
       view.rows.spill();
       view.rows.spillDeletesAbove(store.options().maxPendingDeleteBytes());

@@ -1,10 +1,12 @@
 package io.kvorum.mvcc;
 
+import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// Buffers a batch's changes for watchers, up to a memory limit. Revisions that do not fit are
@@ -23,8 +25,17 @@ final class ChangeCollector {
   private long retainedBytes;
   private long currentBytes;
 
-  /// A change whose previous value has not been loaded.
-  private record PendingChange(KeyWriter.Update update, @Nullable StoredRecord previous) {}
+  /// @param previousValue null unless it is large, and has been prefetched
+  private record PendingChange(
+      KeyWriter.Update update,
+      @Nullable StoredRecord previous,
+      @Nullable ByteString previousValue) {
+    Optional<StoredKeyValue> loadPrevious(StateView view) {
+      return previous == null || previousValue == null
+          ? PrevKvResolver.load(view, update.key(), previous)
+          : Optional.of(StoredKeyValue.of(update.key(), previous, previousValue));
+    }
+  }
 
   /// @param history the history in the applier's view
   ChangeCollector(HistoryTable history) {
@@ -32,14 +43,15 @@ final class ChangeCollector {
   }
 
   /// Adds a change to the current revision.
-  void add(KeyWriter.Update update) {
+  void add(KeyWriter.Update update, LatestRecordLookup records) {
     StoredRecord previous = PrevKvResolver.resolve(history, update.newRecord(), update.oldRecord());
     currentBytes += CHANGE_OVERHEAD_BYTES + update.key().length + update.value().size();
     if (previous != null) {
       currentBytes += (long) update.key().length + previous.valueSize();
     }
     if (fits()) {
-      currentChanges.add(new PendingChange(update, previous));
+      ByteString previousValue = previous == null ? null : records.findValue(previous);
+      currentChanges.add(new PendingChange(update, previous, previousValue));
     } else {
       currentChanges = new ArrayList<>();
     }
@@ -73,7 +85,7 @@ final class ChangeCollector {
                 update.key(),
                 update.newRecord(),
                 update.value(),
-                PrevKvResolver.load(view, update.key(), change.previous())));
+                change.loadPrevious(view)));
       }
       changeSets.add(new ChangeSet(changes.getFirst().keyValue().modRevision(), changes));
     }

@@ -6,14 +6,17 @@ import io.kvorum.mvcc.rocks.SnapshotView;
 import io.kvorum.mvcc.rocks.StateDb;
 import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StateView;
+import io.kvorum.mvcc.rocks.StoredRecord;
 import java.util.NavigableMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// A reference-counted snapshot of a published state. It is otherwise immutable. Releasing the last
 /// reference closes the underlying view.
 final class PinnedState {
   private final StateRecord state;
+  private final RecentWrites.Version version;
   private final SnapshotView view;
   private final BlockCounts counts;
   private final RecordCache cache;
@@ -25,6 +28,7 @@ final class PinnedState {
 
   PinnedState(
       StateRecord state,
+      RecentWrites.Version version,
       SnapshotView view,
       BlockCounts counts,
       RecordCache cache,
@@ -33,6 +37,7 @@ final class PinnedState {
       long metadataHash,
       boolean isRebasing) {
     this.state = state;
+    this.version = version;
     this.view = view;
     this.counts = counts;
     this.cache = cache;
@@ -63,6 +68,15 @@ final class PinnedState {
 
   StateRecord state() {
     return state;
+  }
+
+  RecentWrites.Version version() {
+    return version;
+  }
+
+  /// Returns a key's latest record or tombstone in this state, if it is in the record cache.
+  @Nullable StoredRecord findCached(byte[] key) {
+    return cache.find(key, state.currentRevision());
   }
 
   boolean isRebasing() {

@@ -123,8 +123,13 @@ final class RecordCache {
   }
 
   private int slot(byte[] key) {
+    return slot(key, slots.length);
+  }
+
+  /// Returns a key's position in a table whose size is a power of two.
+  static int slot(byte[] key, int tableSize) {
     int mixed = Arrays.hashCode(key) * HASH_MULTIPLIER;
-    return (mixed ^ mixed >>> 16) & (slots.length - 1);
+    return (mixed ^ mixed >>> 16) & (tableSize - 1);
   }
 
   private static VarHandle endHandle() {

@@ -16,6 +16,7 @@ import io.kvorum.mvcc.rocks.ValueTable;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.SplittableRandom;
 
 /// Applies a [LogScript] to a real store in arbitrary batches. Supports crash and replay, restart,
@@ -25,6 +26,7 @@ final class ModelMember implements AutoCloseable {
   private final StoreOptions options;
   private final LogScript script;
   private MvccStore store;
+  private Optional<Prefetch> prefetch = Optional.empty();
 
   private final List<InBatchRead> reads = new ArrayList<>();
 
@@ -48,6 +50,12 @@ final class ModelMember implements AutoCloseable {
 
   MvccStore store() {
     return store;
+  }
+
+  /// Reads all keys now, for all later batches, however outdated that becomes.
+  void prefetch() {
+    prefetch = Optional.of(new Prefetch(store, script.keys(), /* readsValues= */ true));
+    var _ = prefetch.get().run();
   }
 
   /// The result of a batch: each entry's responses and the published changes.
@@ -78,6 +86,7 @@ final class ModelMember implements AutoCloseable {
   private record InBatchRead(Revision end, RangeQuery query, RangeResult result) {}
 
   private List<List<Object>> apply(ApplyBatch batch, long last) {
+    prefetch.ifPresent(batch::use);
     List<List<Object>> responses = new ArrayList<>();
     for (long index = store.appliedIndex() + 1; index <= last; index++) {
       responses.add(apply(batch, script.entry(index), script.metadata(index)));

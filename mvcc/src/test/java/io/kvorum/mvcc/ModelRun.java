@@ -149,6 +149,7 @@ final class ModelRun implements AutoCloseable {
       case 6, 7 -> acquirePin();
       case 8 -> member.purgeSomeValues(random);
       case 9 -> trimUndoWindow();
+      case 10, 11, 12, 13 -> member.prefetch();
       default -> {}
     }
   }
