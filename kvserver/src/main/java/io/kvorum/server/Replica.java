@@ -540,7 +540,12 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
     public void onChanges(
         Supplier<List<ChangeSet>> changes, long currentRevision, long compactedRevision) {
       watches.publish(
-          watches.hasStreams() ? changes.get() : List.of(), currentRevision, compactedRevision);
+          wantsChanges() ? changes.get() : List.of(), currentRevision, compactedRevision);
+    }
+
+    @Override
+    public boolean wantsChanges() {
+      return watches.hasStreams();
     }
 
     @Override
@@ -573,6 +578,11 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
   /// Dispatches the Raft node's events. Runs on the `peer` thread and never blocks.
   private final class RaftEventDispatcher implements RaftListener {
     private final RaftStatusLog statusLog = new RaftStatusLog();
+
+    @Override
+    public void onAppended(List<Entry> entries) {
+      applier.onAppended(entries);
+    }
 
     @Override
     public void onCommitted(List<Entry> entries) {

@@ -8,9 +8,13 @@ import io.kvorum.raft.SnapshotMetadata;
 import java.util.List;
 
 /// Receives events from a [RaftNode]. All methods are called on the `peer` thread except
-/// [#onFailure], which may be called from any thread. They must not block, since that would delay
+/// [#onFailure] and the first [#onAppended], which may be called from any thread. They must not block, since that would delay
 /// the next batch.
 public interface RaftListener {
+  /// Announces the entries that are about to be written to the log, and at the start, those that
+  /// it has but that are not applied. They may never be committed.
+  default void onAppended(List<Entry> entries) {}
+
   /// Delivers entries to apply, in index order, including each leader's initial no-op entry. Every
   /// entry is delivered once per incarnation and is durable locally. `RaftOptions.Limits` bounds
   /// the payload that has been delivered but not yet applied.

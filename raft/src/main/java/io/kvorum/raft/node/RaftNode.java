@@ -5,6 +5,7 @@ import io.kvorum.common.Invariant;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.Envelope;
+import io.kvorum.raft.InitialState;
 import io.kvorum.raft.Input;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.PeerProgress;
@@ -25,6 +26,7 @@ import io.kvorum.raft.membership.Configuration;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.snapshot.SnapshotSender;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -58,6 +60,7 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
   private final LogStore log;
   private final LongSupplier nanoClock;
   private final Inbox inbox;
+  private List<Entry> recoveredEntries; // until start()
   private volatile boolean isClosing;
   private volatile RaftStatus status;
   private volatile Map<MemberId, PeerProgress> progress = Map.of(); // replaced, never mutated
@@ -82,12 +85,9 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
     this.options = options;
     this.log = log;
     this.nanoClock = nanoClock;
-    this.core =
-        new RaftCore(
-            options.self(),
-            options.core(),
-            InitialStateLoader.load(log, recoveredLog, appliedState),
-            random);
+    InitialState initialState = InitialStateLoader.load(log, recoveredLog, appliedState);
+    this.recoveredEntries = initialState.unappliedEntries();
+    this.core = new RaftCore(options.self(), options.core(), initialState, random);
     this.inbox = new Inbox(options.inboxEntries(), options.inboxBytes());
     this.status = buildStatus(core.currentRole());
   }
@@ -101,6 +101,8 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
   public void start(
       ScheduledExecutorService eventLoop, RaftListener listener, RaftMessageSender peers) {
     Invariant.check(loop == null, "the node is already started");
+    listener.onAppended(recoveredEntries);
+    recoveredEntries = List.of();
     Loop current = new Loop(eventLoop, listener, peers);
     loop = current;
     current.execute(current::onTimer);
@@ -531,6 +533,7 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
 
     private void write(Persist command) {
       Invariant.check(writer.offer(command), "log writer rejected command %d", command.sequence());
+      listener.onAppended(command.entries());
     }
 
     @Override

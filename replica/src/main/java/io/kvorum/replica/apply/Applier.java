@@ -44,6 +44,7 @@ public final class Applier implements AutoCloseable {
   private final ApplyInbox inbox;
   private final SimpleTokenProvider tokens;
   private final BatchApplier batchApplier;
+  private final Prefetcher prefetcher;
   private final LeaseRequestHandler leases;
   private final Thread thread = Threads.factory("apply").newThread(this::run);
   private final Queue<LeaseTaskQueue.Task> tasks = new ArrayDeque<>();
@@ -69,6 +70,7 @@ public final class Applier implements AutoCloseable {
     this.inbox = new ApplyInbox(limits.lessor().maxRequests());
     this.tokens = new SimpleTokenProvider(limits.tokenTtl(), nanoClock);
     this.batchApplier = new BatchApplier(store, proposalTracker, listener, recorder, tokens);
+    this.prefetcher = new Prefetcher(store, listener::wantsChanges, nanoClock);
     this.leases =
         new LeaseRequestHandler(batchApplier.leases(), proposalTracker, inbox, limits.lessor());
     this.lookahead = new CommitLookahead(batchApplier.leases().registry());
@@ -80,9 +82,16 @@ public final class Applier implements AutoCloseable {
     thread.start();
   }
 
+  /// Begins to read the records that these entries will need if they are committed. Called on the
+  /// `peer` thread, in index order. Never blocks.
+  public void onAppended(List<Entry> entries) {
+    prefetcher.offer(entries);
+  }
+
   /// Enqueues committed entries, in index order. Called on the `peer` thread, possibly before
   /// [#start]. Never blocks.
   public void onCommitted(List<Entry> entries) {
+    prefetcher.offer(entries);
     inbox.addCommitted(entries, nanoClock.getAsLong());
   }
 
@@ -136,17 +145,8 @@ public final class Applier implements AutoCloseable {
   @Override
   public void close() {
     inbox.close();
-    boolean interrupted = false;
-    while (thread.isAlive()) {
-      try {
-        thread.join();
-      } catch (InterruptedException e) {
-        interrupted = true;
-      }
-    }
-    if (interrupted) {
-      Thread.currentThread().interrupt();
-    }
+    Threads.joinUninterruptibly(thread);
+    prefetcher.close();
   }
 
   private void run() {
@@ -176,13 +176,14 @@ public final class Applier implements AutoCloseable {
     List<Entry> entries = pendingWork.entries();
     backlog.onBatchStarted(pendingWork.arrivalNanos());
     sliceEndNanos = leaseClock() + TIME_SLICE_NANOS;
+    Runnable yieldHook = () -> maybeYield(entries);
     int from = 0;
     long bytes = 0;
     for (int to = 1; to <= entries.size(); to++) {
       bytes += entries.get(to - 1).payloadBytes();
       boolean isFull = to - from >= limits.batchEntries() || bytes >= limits.batchBytes();
       if (isFull || to == entries.size()) {
-        batchApplier.apply(entries.subList(from, to), this::leaseClock, () -> maybeYield(entries));
+        batchApplier.apply(entries.subList(from, to), this::leaseClock, yieldHook, index -> prefetcher.await(index, yieldHook));
         listener.onApplied(batchApplier.lastApplied().index());
         from = to;
         bytes = 0;

@@ -18,6 +18,11 @@ public interface ApplyListener {
   /// order, and is valid only during this call.
   void onChanges(Supplier<List<ChangeSet>> changes, long currentRevision, long compactedRevision);
 
+  /// Returns whether [#onChanges] is likely to build the events. Called on any thread.
+  default boolean wantsChanges() {
+    return true;
+  }
+
   /// Called when the configuration entry at `index` has been applied or rejected, with the
   /// `configuration` now in effect. Precedes the [#onApplied] call for that index (raft-M2).
   void onConfigurationApplied(long index, Configuration configuration);

@@ -4,6 +4,7 @@ import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.ApplyBatch;
 import io.kvorum.mvcc.ChangeSet;
 import io.kvorum.mvcc.MvccStore;
+import io.kvorum.mvcc.Prefetch;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.EntryKind;
@@ -30,6 +31,7 @@ import io.kvorum.replica.state.StateHashes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -131,7 +133,12 @@ public final class BatchApplier {
   /// @param yieldHook called before each command and between its steps. Earlier commands in the
   ///   batch may still be unpublished at that point, but never one that revoked a lease: a client
   ///   must not see a lease as revoked while its keys are still visible
-  void apply(List<Entry> entries, LongSupplier clock, Runnable yieldHook) {
+  /// @param prefetches returns the records that have been read for the entry at an index
+  void apply(
+      List<Entry> entries,
+      LongSupplier clock,
+      Runnable yieldHook,
+      LongFunction<Optional<Prefetch>> prefetches) {
     long previousCompactedRevision = store.compactedRevision();
     long previousWindowStart = store.undoWindow().start();
     boolean wasLoading = isLoading(publishedState);
@@ -157,6 +164,7 @@ public final class BatchApplier {
         completions.clear();
       }
       batch.yieldNow();
+      prefetches.apply(entry.index()).ifPresent(batch::use);
       apply(entry, command, batch, clock, completions);
       endsBatch = command.isPresent() && endsBatch(command.get());
     }

@@ -42,6 +42,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -50,6 +51,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.rocksdb.PerfLevel;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
 
 /// Tests the real `apply` thread with entries and requests. The log commits every proposal
 /// immediately.
@@ -132,7 +136,7 @@ class ApplierTest {
   @Test
   void manyCommands_submitted_allCompleteInOrder() {
     List<CompletableFuture<ApplyResult>> responses =
-        java.util.stream.IntStream.range(0, 25).mapToObj(i -> submit(put("k" + i))).toList();
+        IntStream.range(0, 25).mapToObj(i -> submit(put("k" + i))).toList();
 
     List<Long> revisions =
         responses.stream()
@@ -144,6 +148,41 @@ class ApplierTest {
     assertThat(applyListener.all.getLast())
         .isEqualTo(new RecordingApplyListener.Notification.Applied(25));
     assertThat(backlog.ageNanos(System.nanoTime())).isZero();
+  }
+
+  /// A flush leaves the block cache empty, and each put below is in a block of its own.
+  @Test
+  void scatteredPuts_recordsAreOnDisk_applyThreadReadsNothing() throws RocksDBException {
+    for (int key = 0; key < 20_000; ) {
+      TxnRequest.Builder txn = TxnRequest.newBuilder();
+      for (; txn.getSuccessCount() < 100; key++) {
+        txn.addSuccessBuilder()
+            .getRequestPutBuilder()
+            .setKey(ByteString.copyFromUtf8("k%05d".formatted(key)))
+            .setValue(ByteString.copyFrom(new byte[1_000]));
+      }
+      submit(LogCommand.newBuilder().setTxn(txn)).join();
+    }
+    store.flush();
+    // RocksDB counts per thread, for all databases, but only an open one gives access to that.
+    try (RocksDB any = RocksDB.open(directory.resolve("other").toString())) {
+      AtomicLong blockReads = new AtomicLong();
+      onCommit =
+          () -> {
+            any.setPerfLevel(PerfLevel.ENABLE_COUNT);
+            blockReads.set(any.getPerfContext().getBlockReadCount());
+          };
+      submit(put("first")).join();
+      long before = blockReads.get();
+
+      IntStream.range(0, 500)
+          .mapToObj(i -> submit(put("k%05d".formatted(40 * i))))
+          .toList()
+          .forEach(CompletableFuture::join);
+
+      applier.close();
+      assertThat(blockReads).hasValue(before);
+    }
   }
 
   @Test

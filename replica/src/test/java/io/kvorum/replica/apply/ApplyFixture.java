@@ -222,7 +222,7 @@ public final class ApplyFixture implements AutoCloseable {
       int to = Math.min(log.size(), applied + Math.max(1, batchSize));
       List<Entry> batch = List.copyOf(log.subList(applied, to));
       applied = to;
-      batchApplier.apply(batch, clock, onYield);
+      batchApplier.apply(batch, clock, onYield, _ -> Optional.empty());
     }
     leases.maybePromote(batchApplier.lastApplied().term(), clock.getAsLong());
     drainLoops();

@@ -27,6 +27,7 @@ import io.kvorum.replica.proto.command.LogCommand;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -52,7 +53,7 @@ class BatchApplierTest {
     fixture.put("a", "1");
     fixture.put("a", "2");
 
-    fixture.batchApplier.apply(List.copyOf(fixture.log), fixture.clock, () -> {});
+    fixture.batchApplier.apply(List.copyOf(fixture.log), fixture.clock, () -> {}, _ -> Optional.empty());
 
     assertThat(fixture.store.currentRevision()).isEqualTo(3);
     assertThat(fixture.batchApplier.lastApplied()).isEqualTo(new EntryId(3, 2));
@@ -67,7 +68,7 @@ class BatchApplierTest {
     fixture.close();
     fixture = new ApplyFixture(directory);
 
-    fixture.batchApplier.apply(log, fixture.clock, () -> {});
+    fixture.batchApplier.apply(log, fixture.clock, () -> {}, _ -> Optional.empty());
 
     assertThat(fixture.keys()).containsExactly("a", "b");
     assertThat(fixture.store.currentRevision()).isEqualTo(3);
@@ -77,7 +78,7 @@ class BatchApplierTest {
   void missingEntry_stopsMember() {
     Entry third = new Entry(new EntryId(3, 3), EntryKind.NORMAL, ByteString.EMPTY);
 
-    assertThatThrownBy(() -> fixture.batchApplier.apply(List.of(third), fixture.clock, () -> {}))
+    assertThatThrownBy(() -> fixture.batchApplier.apply(List.of(third), fixture.clock, () -> {}, _ -> Optional.empty()))
         .isInstanceOf(InvariantViolationException.class)
         .hasMessageContaining("does not directly follow");
   }
@@ -88,7 +89,7 @@ class BatchApplierTest {
         LogCommand.newBuilder().setVersion(CommandCodec.VERSION).build().toByteString();
     Entry entry = new Entry(new EntryId(3, 1), EntryKind.NORMAL, unknown);
 
-    assertThatThrownBy(() -> fixture.batchApplier.apply(List.of(entry), fixture.clock, () -> {}))
+    assertThatThrownBy(() -> fixture.batchApplier.apply(List.of(entry), fixture.clock, () -> {}, _ -> Optional.empty()))
         .isInstanceOf(IncompatibleVersionException.class)
         .hasMessageContaining("does not know");
   }
