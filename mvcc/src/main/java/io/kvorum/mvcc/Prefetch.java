@@ -37,7 +37,7 @@ public final class Prefetch {
 
   private static final class Lookup {
     final byte[] key;
-    @Nullable Result result; // stays null if the record is in the record cache
+    @Nullable Result result; // null until it has been read
 
     Lookup(byte[] key) {
       this.key = key;
@@ -81,9 +81,9 @@ public final class Prefetch {
       StoredRecord record = state.findCached(lookup.key);
       if (record == null) {
         record = LatestRecordLookup.load(state.view(), lookup.key);
-        LatestRecord latest = new LatestRecord(record, hasher.hash(lookup.key, record));
-        lookup.result = new Result(latest, state.version());
       }
+      LatestRecord latest = new LatestRecord(record, hasher.hash(lookup.key, record));
+      lookup.result = new Result(latest, state.version());
       if (readsValues && record != null && record.isLive()) {
         readValue(state, record);
       }
