@@ -81,11 +81,7 @@ final class ChangeCollector {
       for (PendingChange change : revision) {
         KeyWriter.Update update = change.update();
         changes.add(
-            Change.of(
-                update.key(),
-                update.newRecord(),
-                update.value(),
-                change.loadPrevious(view)));
+            Change.of(update.key(), update.newRecord(), update.value(), change.loadPrevious(view)));
       }
       changeSets.add(new ChangeSet(changes.getFirst().keyValue().modRevision(), changes));
     }

@@ -7,8 +7,8 @@ import io.kvorum.mvcc.rocks.StoredRecord;
 import io.kvorum.mvcc.rocks.ValueRef;
 import org.jspecify.annotations.Nullable;
 
-/// Looks up a key's latest record for the applier, checking the record cache and the [Prefetch] before the applier's
-/// view (spec/mvcc.md §10). Confined to the `apply` thread.
+/// Looks up a key's latest record for the applier, checking the record cache and the [Prefetch]
+/// before the applier's view (spec/mvcc.md §10). Confined to the `apply` thread.
 final class LatestRecordLookup {
   private final StateView view;
   private final RecordHasher hash;

@@ -183,7 +183,11 @@ public final class Applier implements AutoCloseable {
       bytes += entries.get(to - 1).payloadBytes();
       boolean isFull = to - from >= limits.batchEntries() || bytes >= limits.batchBytes();
       if (isFull || to == entries.size()) {
-        batchApplier.apply(entries.subList(from, to), this::leaseClock, yieldHook, index -> prefetcher.await(index, yieldHook));
+        batchApplier.apply(
+            entries.subList(from, to),
+            this::leaseClock,
+            yieldHook,
+            index -> prefetcher.await(index, yieldHook));
         listener.onApplied(batchApplier.lastApplied().index());
         from = to;
         bytes = 0;

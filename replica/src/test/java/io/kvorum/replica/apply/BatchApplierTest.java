@@ -53,7 +53,8 @@ class BatchApplierTest {
     fixture.put("a", "1");
     fixture.put("a", "2");
 
-    fixture.batchApplier.apply(List.copyOf(fixture.log), fixture.clock, () -> {}, _ -> Optional.empty());
+    fixture.batchApplier.apply(
+        List.copyOf(fixture.log), fixture.clock, () -> {}, _ -> Optional.empty());
 
     assertThat(fixture.store.currentRevision()).isEqualTo(3);
     assertThat(fixture.batchApplier.lastApplied()).isEqualTo(new EntryId(3, 2));
@@ -78,7 +79,9 @@ class BatchApplierTest {
   void missingEntry_stopsMember() {
     Entry third = new Entry(new EntryId(3, 3), EntryKind.NORMAL, ByteString.EMPTY);
 
-    assertThatThrownBy(() -> fixture.batchApplier.apply(List.of(third), fixture.clock, () -> {}, _ -> Optional.empty()))
+    assertThatThrownBy(() ->
+            fixture.batchApplier.apply(
+                List.of(third), fixture.clock, () -> {}, _ -> Optional.empty()))
         .isInstanceOf(InvariantViolationException.class)
         .hasMessageContaining("does not directly follow");
   }
@@ -89,7 +92,9 @@ class BatchApplierTest {
         LogCommand.newBuilder().setVersion(CommandCodec.VERSION).build().toByteString();
     Entry entry = new Entry(new EntryId(3, 1), EntryKind.NORMAL, unknown);
 
-    assertThatThrownBy(() -> fixture.batchApplier.apply(List.of(entry), fixture.clock, () -> {}, _ -> Optional.empty()))
+    assertThatThrownBy(() ->
+            fixture.batchApplier.apply(
+                List.of(entry), fixture.clock, () -> {}, _ -> Optional.empty()))
         .isInstanceOf(IncompatibleVersionException.class)
         .hasMessageContaining("does not know");
   }
