@@ -150,7 +150,8 @@ class ApplierTest {
     assertThat(backlog.ageNanos(System.nanoTime())).isZero();
   }
 
-  /// A flush leaves the block cache empty, and each put below is in a block of its own.
+  /// A flush leaves the block cache empty. Each put below is in a block of its own, and too old for
+  /// the record cache.
   @Test
   void scatteredPuts_recordsAreOnDisk_applyThreadReadsNothing() throws RocksDBException {
     for (int key = 0; key < 20_000; ) {
@@ -176,7 +177,7 @@ class ApplierTest {
       long before = blockReads.get();
 
       IntStream.range(0, 500)
-          .mapToObj(i -> submit(put("k%05d".formatted(40 * i))))
+          .mapToObj(i -> submit(put("k%05d".formatted(30 * i))))
           .toList()
           .forEach(CompletableFuture::join);
 
