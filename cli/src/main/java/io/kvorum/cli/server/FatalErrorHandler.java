@@ -31,7 +31,7 @@ final class FatalErrorHandler implements Thread.UncaughtExceptionHandler {
   }
 
   static FatalErrorHandler forProcess() {
-    return new FatalErrorHandler(Runtime.getRuntime()::halt);
+    return new FatalErrorHandler(ImmediateExit::exit);
   }
 
   /// Logs the cause and halts the process. In tests, where `halt` returns, subsequent calls are

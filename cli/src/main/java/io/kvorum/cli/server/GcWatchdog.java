@@ -67,6 +67,7 @@ final class GcWatchdog {
 
   private void sampleUntilThrashing(LongSupplier nanoClock) {
     LockSupport.parkNanos(SAMPLE_INTERVAL_NANOS); // keeps JMX class loading off the startup path
+    ImmediateExit.prepare();
     GarbageCollectorMXBean[] collectors =
         ManagementFactory.getGarbageCollectorMXBeans().stream()
             .filter(collector -> !collector.getName().endsWith("Cycles")) // concurrent, no pauses

@@ -52,9 +52,12 @@ final class ShutdownHook {
       log.atInfo().addKeyValue("signal", "terminated").log("received signal; shutting down");
     }
     KvorumServer started = server;
-    boolean isClosed = started == null || close(started);
-    if (isSignal) {
-      Runtime.getRuntime().halt(isClosed ? 0 : 1);
+    if (started != null && !close(started)) {
+      ImmediateExit.exit(1);
+    } else if (isSignal && started == null) {
+      ImmediateExit.exit(0);
+    } else if (isSignal) {
+      Runtime.getRuntime().halt(0);
     }
   }
 
