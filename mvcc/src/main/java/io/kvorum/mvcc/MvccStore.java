@@ -8,6 +8,7 @@ import io.kvorum.common.Invariant;
 import io.kvorum.common.OwnerThread;
 import io.kvorum.mvcc.rocks.CheckpointTrimmer;
 import io.kvorum.mvcc.rocks.FailureLatch;
+import io.kvorum.mvcc.rocks.FlushGate;
 import io.kvorum.mvcc.rocks.HistoryGapException;
 import io.kvorum.mvcc.rocks.InsufficientSpaceException;
 import io.kvorum.mvcc.rocks.LeaseTable;
@@ -121,7 +122,8 @@ public final class MvccStore implements AutoCloseable {
   private static StateDb openDb(Path directory, StoreOptions options) {
     return StateDb.open(
         directory,
-        new StateDbOptions(options.nativeBudgetBytes(), options.nativeLibraryDirectory()));
+        new StateDbOptions(
+            options.nativeBudgetBytes(), options.nativeLibraryDirectory(), options.gatesFlushes()));
   }
 
   StoreOptions options() {
@@ -155,6 +157,12 @@ public final class MvccStore implements AutoCloseable {
   /// Returns the published compacted revision, or −1 before the first compaction.
   public long compactedRevision() {
     return compactedRevision;
+  }
+
+  /// Returns the means to apply entries before the log has synced them, which requires
+  /// [StoreOptions#gatesFlushes].
+  public FlushGate flushGate() {
+    return publishedState.database().engine().flushGate();
   }
 
   public UndoWindow undoWindow() {
@@ -605,12 +613,12 @@ public final class MvccStore implements AutoCloseable {
   }
 
   /// Waits for open reads to finish, flushes, and closes the store. The `apply` thread must have
-  /// stopped. A failed store is not flushed.
+  /// stopped. A failed store is not flushed, nor one that is ahead of its stopped log.
   @Override
   public void close() {
     maintenance.beginClose();
     try {
-      if (!closed && failureLatch.failure().isEmpty()) {
+      if (!closed && failureLatch.failure().isEmpty() && flushGate().await()) {
         flush();
       }
     } finally {
@@ -632,6 +640,7 @@ public final class MvccStore implements AutoCloseable {
   /// Closes everything except the database.
   private void releaseDb() {
     closed = true;
+    flushGate().onLogStopped();
     ApplierView currentView = view;
     try (currentView) {
       try (maintenance) {

@@ -16,6 +16,7 @@ import java.nio.file.Path;
 /// @param targetBlockKeys the target number of keys per count block; part of the format, so only
 ///   tests override it
 /// @param hasUndoWindow whether compacted history is kept until it is [trimmed][UndoWindow#trim]
+/// @param gatesFlushes whether RocksDB's flushes pass the [MvccStore#flushGate]
 public record StoreOptions(
     long nativeBudgetBytes,
     long flushBytes,
@@ -23,7 +24,8 @@ public record StoreOptions(
     long spillThresholdBytes,
     Path nativeLibraryDirectory,
     int targetBlockKeys,
-    boolean hasUndoWindow) {
+    boolean hasUndoWindow,
+    boolean gatesFlushes) {
   private static final long DEFAULT_NATIVE_BUDGET_BYTES = 256L << 20;
   public static final long DEFAULT_FLUSH_BYTES = 24L << 20;
   private static final long DEFAULT_RECORD_CACHE_BYTES = 4L << 20;
@@ -49,6 +51,7 @@ public record StoreOptions(
         DEFAULT_SPILL_THRESHOLD_BYTES,
         Path.of(System.getProperty("java.io.tmpdir")),
         BlockCountTracker.TARGET_BLOCK_KEYS,
+        false,
         false);
   }
 
@@ -60,7 +63,8 @@ public record StoreOptions(
         spillThresholdBytes,
         nativeLibraryDirectory,
         targetBlockKeys,
-        hasUndoWindow);
+        hasUndoWindow,
+        gatesFlushes);
   }
 
   public StoreOptions withFlushBytes(long bytes) {
@@ -71,7 +75,8 @@ public record StoreOptions(
         spillThresholdBytes,
         nativeLibraryDirectory,
         targetBlockKeys,
-        hasUndoWindow);
+        hasUndoWindow,
+        gatesFlushes);
   }
 
   public StoreOptions withRecordCacheBytes(long bytes) {
@@ -82,7 +87,8 @@ public record StoreOptions(
         spillThresholdBytes,
         nativeLibraryDirectory,
         targetBlockKeys,
-        hasUndoWindow);
+        hasUndoWindow,
+        gatesFlushes);
   }
 
   public StoreOptions withNativeLibraryDirectory(Path directory) {
@@ -93,7 +99,8 @@ public record StoreOptions(
         spillThresholdBytes,
         directory,
         targetBlockKeys,
-        hasUndoWindow);
+        hasUndoWindow,
+        gatesFlushes);
   }
 
   public StoreOptions withUndoWindow() {
@@ -104,7 +111,20 @@ public record StoreOptions(
         spillThresholdBytes,
         nativeLibraryDirectory,
         targetBlockKeys,
-        true);
+        true,
+        gatesFlushes);
+  }
+
+  public StoreOptions withGatedFlushes(boolean isEnabled) {
+    return new StoreOptions(
+        nativeBudgetBytes,
+        flushBytes,
+        recordCacheBytes,
+        spillThresholdBytes,
+        nativeLibraryDirectory,
+        targetBlockKeys,
+        hasUndoWindow,
+        isEnabled);
   }
 
   StoreOptions withSpillThresholdBytes(long bytes) {
@@ -115,7 +135,8 @@ public record StoreOptions(
         bytes,
         nativeLibraryDirectory,
         targetBlockKeys,
-        hasUndoWindow);
+        hasUndoWindow,
+        gatesFlushes);
   }
 
   StoreOptions withTargetBlockKeys(int keys) {
@@ -126,6 +147,7 @@ public record StoreOptions(
         spillThresholdBytes,
         nativeLibraryDirectory,
         keys,
-        hasUndoWindow);
+        hasUndoWindow,
+        gatesFlushes);
   }
 }

@@ -56,7 +56,8 @@ final class TinyLimits implements ServerHooks {
         /* spillThresholdBytes= */ scheduler.chance(0.3) ? pick(10, 100) : pick(100, 200_000),
         limits.nativeLibraryDirectory(),
         blockKeys,
-        limits.hasUndoWindow());
+        limits.hasUndoWindow(),
+        limits.gatesFlushes());
   }
 
   @Override

@@ -38,7 +38,8 @@ final class RocksCheckpoint implements CheckpointView {
 
   static RocksCheckpoint open(Path directory, Path logDirectory) {
     NativeLibrary.load(logDirectory);
-    RocksDbConfig config = new RocksDbConfig(new NativeMemory(MEMORY_BYTES));
+    RocksDbConfig config =
+        new RocksDbConfig(new NativeMemory(MEMORY_BYTES), /* gatesFlushes= */ false);
     config
         .options()
         .setCreateIfMissing(false)

@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Properties;
 import org.rocksdb.AbstractNativeReference;
 import org.rocksdb.BlockBasedTableConfig;
@@ -86,11 +87,25 @@ final class RocksDbConfig implements AutoCloseable {
   private final DBOptions options;
   private final List<ColumnFamilyDescriptor> families = new ArrayList<>();
   private final long memtableBytes;
+  private final FlushGate flushGate;
+  private final Optional<FlushListener> flushListener;
 
   /// @param memory the shared native memory; this object takes ownership of the caller's reference
   ///   and releases it on close
-  RocksDbConfig(NativeMemory memory) {
+  RocksDbConfig(NativeMemory memory, boolean gatesFlushes) {
+    this(memory, new FlushGate(), gatesFlushes);
+  }
+
+  /// Returns the options for another database, which shares this one's memory and gate.
+  RocksDbConfig forSibling() {
+    return new RocksDbConfig(memory.retain(), flushGate, flushListener.isPresent());
+  }
+
+  private RocksDbConfig(NativeMemory memory, FlushGate flushGate, boolean gatesFlushes) {
     this.memory = memory;
+    this.flushGate = flushGate;
+    this.flushListener =
+        gatesFlushes ? Optional.of(register(new FlushListener(flushGate))) : Optional.empty();
     this.memtableBytes = Math.min(MAX_MEMTABLE_BYTES, memory.memtableBytes());
     this.bloomFilter = register(new BloomFilter(BLOOM_BITS_PER_KEY, false));
     this.options = register(boundedManifestOptions());
@@ -110,6 +125,7 @@ final class RocksDbConfig implements AutoCloseable {
         .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)
         .setKeepLogFileNum(MAX_INFO_LOGS)
         .setMaxLogFileSize(MAX_INFO_LOG_BYTES);
+    flushListener.ifPresent(listener -> options.setListeners(List.of(listener)));
     families.add(
         new ColumnFamilyDescriptor(
             RocksDB.DEFAULT_COLUMN_FAMILY, register(new ColumnFamilyOptions())));
@@ -245,8 +261,12 @@ final class RocksDbConfig implements AutoCloseable {
     return memory.cache().getUsage();
   }
 
-  NativeMemory memory() {
-    return memory;
+  FlushGate flushGate() {
+    return flushGate;
+  }
+
+  void onOpened(RocksDB db) {
+    flushListener.ifPresent(listener -> listener.onOpened(db));
   }
 
   DBOptions options() {

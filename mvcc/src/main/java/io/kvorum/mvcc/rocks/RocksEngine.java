@@ -107,7 +107,7 @@ final class RocksEngine implements StorageEngine {
       throw DbDirectory.toUnreadableException(directory, e);
     }
     NativeMemory memory = new NativeMemory(options.nativeBudgetBytes());
-    return open(directory, new RocksDbConfig(memory), failureLatch);
+    return open(directory, new RocksDbConfig(memory, options.gatesFlushes()), failureLatch);
   }
 
   @Override
@@ -115,7 +115,7 @@ final class RocksEngine implements StorageEngine {
     if (!DbDirectory.containsDatabase(directory)) {
       throw new StoreOpenException(Reason.UNREADABLE, "no database found in " + directory);
     }
-    return open(directory, new RocksDbConfig(config.memory().retain()), failureLatch);
+    return open(directory, config.forSibling(), failureLatch);
   }
 
   private static RocksEngine open(Path directory, RocksDbConfig config, FailureLatch failureLatch) {
@@ -126,6 +126,7 @@ final class RocksEngine implements StorageEngine {
       Path path = config.pathTo(directory);
       Path alias = DbAlias.create(path);
       db = RocksDB.open(config.options(), alias.toString(), config.families(), handles);
+      config.onOpened(db);
       DbAlias.deleteAll(path, alias);
     } catch (RocksDBException e) {
       config.close();
@@ -254,6 +255,11 @@ final class RocksEngine implements StorageEngine {
     } catch (RocksDBException e) {
       throw reportFailure("flush", e);
     }
+  }
+
+  @Override
+  public FlushGate flushGate() {
+    return config.flushGate();
   }
 
   @Override

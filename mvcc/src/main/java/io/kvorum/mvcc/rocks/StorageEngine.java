@@ -85,6 +85,9 @@ public interface StorageEngine extends StateView, AutoCloseable {
   /// Makes all prior writes durable, atomically across column families and at a batch boundary.
   void flush();
 
+  /// Returns what every flush passes, which a sibling shares.
+  FlushGate flushGate();
+
   /// Drops the files that contain only rows of `[from, end)`. This is immediately durable, and
   /// affects snapshots, but not cursors that are already open.
   void dropFiles(ColumnFamily columnFamily, byte[] from, byte[] end);

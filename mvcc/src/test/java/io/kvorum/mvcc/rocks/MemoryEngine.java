@@ -39,6 +39,7 @@ public final class MemoryEngine implements StorageEngine {
   private final DirectoryPin pin;
   private final FailureLatch failureLatch;
   private final Hooks hooks;
+  private final FlushGate flushGate;
   private final ReentrantLock fileLock = new ReentrantLock();
   private final List<Change> unflushed = new ArrayList<>(); // guarded by this
   private final List<Change> dropped = new CopyOnWriteArrayList<>();
@@ -55,6 +56,9 @@ public final class MemoryEngine implements StorageEngine {
 
     /// Called before each read and write. It may block.
     default void onAccess() {}
+
+    /// Called before each read that may need the disk. It may block.
+    default void onDiskRead() {}
 
     /// Called with the rows of a database that has been opened, and after each write.
     default void onRows(MemoryRows rows) {}
@@ -73,11 +77,13 @@ public final class MemoryEngine implements StorageEngine {
     }
   }
 
-  private MemoryEngine(Path directory, FailureLatch failureLatch, Hooks hooks) throws IOException {
+  private MemoryEngine(Path directory, FailureLatch failureLatch, Hooks hooks, FlushGate flushGate)
+      throws IOException {
     this.directory = directory;
     this.pin = new DirectoryPin(directory);
     this.failureLatch = failureLatch;
     this.hooks = hooks;
+    this.flushGate = flushGate;
     this.rows = load(directory);
     this.durableRows = rows;
     long bytes = 0;
@@ -96,7 +102,7 @@ public final class MemoryEngine implements StorageEngine {
       if (liveFiles(directory).isEmpty()) {
         writeFile(directory.resolve("000000.base"), MemoryRows.encode(List.of()));
       }
-      return new MemoryEngine(directory, failureLatch, hooks);
+      return new MemoryEngine(directory, failureLatch, hooks, new FlushGate());
     } catch (IOException e) {
       throw DbDirectory.toUnreadableException(directory, e);
     }
@@ -165,6 +171,7 @@ public final class MemoryEngine implements StorageEngine {
 
   @Override
   public byte @Nullable [] get(ColumnFamily columnFamily, byte[] key) {
+    hooks.onDiskRead();
     return access().get(columnFamily, key);
   }
 
@@ -228,6 +235,11 @@ public final class MemoryEngine implements StorageEngine {
     withFiles("flush", this::flushLocked);
   }
 
+  @Override
+  public FlushGate flushGate() {
+    return flushGate;
+  }
+
   private void flushLocked() throws IOException {
     List<Change> changes;
     MemoryRows flushedRows;
@@ -236,6 +248,9 @@ public final class MemoryEngine implements StorageEngine {
       flushedRows = rows;
     }
     if (!changes.isEmpty()) {
+      if (!flushGate.await()) {
+        throw new IOException("the log has stopped");
+      }
       save(changes, flushedRows);
       synchronized (this) {
         unflushed.subList(0, changes.size()).clear();
@@ -353,7 +368,7 @@ public final class MemoryEngine implements StorageEngine {
   @Override
   public StorageEngine openSibling(Path sibling) {
     try {
-      return new MemoryEngine(sibling, failureLatch, hooks);
+      return new MemoryEngine(sibling, failureLatch, hooks, flushGate);
     } catch (IOException e) {
       throw DbDirectory.toUnreadableException(sibling, e);
     }
@@ -454,6 +469,9 @@ public final class MemoryEngine implements StorageEngine {
     }
 
     private MemoryRows read(ReadLimit.Tier tier) {
+      if (tier == ReadLimit.Tier.DISK) {
+        hooks.onDiskRead();
+      }
       var unused = access();
       if (tier == ReadLimit.Tier.MEMORY && !hooks.isCached()) {
         throw new ReadLimit.ExceededException();
