@@ -20,7 +20,14 @@ final class AppendEntriesHandler {
     EntryId previous = append.previous();
     long committed = state.commits().committed();
     if (previous.index() < committed) {
-      return Optional.of(new AppendReply.Matched(committed));
+      List<Entry> entries = append.entries();
+      if (previous.index() + entries.size() <= committed) {
+        return Optional.of(new AppendReply.Matched(committed));
+      }
+      int known = Math.toIntExact(committed - previous.index());
+      List<Entry> rest = entries.subList(known, entries.size());
+      return handle(
+          state, new AppendEntries(entries.get(known - 1).id(), rest, append.commitIndex()));
     }
     if (!log.contains(previous)) {
       long last = Math.min(previous.index(), log.lastIndex());

@@ -4,15 +4,17 @@ import io.kvorum.common.Invariant;
 import java.util.List;
 
 /// Tracks the commit and apply progress of the log, with the invariant `applied ≤ applying ≤
-/// committed ≤ last` (raft-I6).
+/// committed ≤ last` (raft-I6). An entry counts against the limits until it is *released*: both
+/// applied and durable.
 final class CommitTracker {
   private final LogView log;
   private final RaftOptions.Limits limits;
   private long committed;
   private long applying;
   private long applied;
-  private long applyingBytes; // dispatched but not yet applied
-  private long committedBytes; // committed but not yet applied
+  private long released;
+  private long applyingBytes; // dispatched but not yet released
+  private long committedBytes; // committed but not yet released
   private boolean isBacklogged;
   private long installingIndex;
 
@@ -22,6 +24,7 @@ final class CommitTracker {
     this.committed = applied;
     this.applying = applied;
     this.applied = applied;
+    this.released = applied;
     commitTo(committed);
   }
 
@@ -71,6 +74,7 @@ final class CommitTracker {
     committed = index;
     installingIndex = index;
     applying = index;
+    released = index;
     applyingBytes = 0;
     committedBytes = 0;
   }
@@ -79,12 +83,12 @@ final class CommitTracker {
     return installingIndex > applied;
   }
 
-  /// Whether committed entries up to `durableIndex` have not been passed to the applier yet.
-  boolean hasUndispatched(long durableIndex) {
-    return applying < Math.min(committed, durableIndex);
+  /// Whether committed entries up to `maxIndex` have not been passed to the applier yet.
+  boolean hasUndispatched(long maxIndex) {
+    return applying < Math.min(committed, maxIndex);
   }
 
-  /// Returns the next entries to apply. They are committed, locally durable, and bounded by the
+  /// Returns the next entries to apply. They are committed, at most `maxIndex`, and bounded by the
   /// limit on in-flight apply bytes, although at least one is returned if none is in flight
   /// (raft-R12).
   ///
@@ -93,14 +97,14 @@ final class CommitTracker {
   /// could wait forever to learn the commit from a removed member (decision 16).
   ///
   /// @param durableCommit the commit index that this member would recover after a crash
-  List<Entry> nextEntriesToApply(long durableIndex, long durableCommit) {
+  List<Entry> nextEntriesToApply(long maxIndex, long durableCommit) {
     if (isInstalling()) {
       return List.of();
     }
     long end =
-        Math.min(Math.min(committed, durableIndex) + 1, log.firstConfigurationAfter(durableCommit));
+        Math.min(Math.min(committed, maxIndex) + 1, log.firstConfigurationAfter(durableCommit));
     long budget = limits.applyBytes() - applyingBytes;
-    if (applying + 1 >= end || (budget <= 0 && applying > applied)) {
+    if (applying + 1 >= end || (budget <= 0 && applying > released)) {
       return List.of();
     }
     List<Entry> entries = log.slice(applying + 1, end, Math.max(budget, 0));
@@ -111,23 +115,23 @@ final class CommitTracker {
     return entries;
   }
 
-  /// Advances the applied index to `index`. Returns the number of payload bytes released.
-  long applied(long index) {
+  /// Advances the applied index to `index`.
+  void applied(long index) {
     Invariant.check(
         index >= applied && index <= applying,
         "applied index %d is outside [%d, %d]",
         index,
         applied,
         applying);
-    if (isInstalling()) { // install() has removed the entries and reset the byte counts
-      applied = index;
-      return 0;
-    }
-    long freedBytes = 0;
-    for (long i = applied + 1; i <= index; i++) {
-      freedBytes += log.entryAt(i).payloadBytes();
-    }
     applied = index;
+  }
+
+  /// Releases the entries up to `index`, and returns their payload bytes.
+  long release(long index) {
+    long freedBytes = 0;
+    while (released < index) {
+      freedBytes += log.entryAt(++released).payloadBytes();
+    }
     applyingBytes -= freedBytes;
     committedBytes -= freedBytes;
     return freedBytes;

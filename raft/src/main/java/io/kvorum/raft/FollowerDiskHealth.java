@@ -26,6 +26,11 @@ final class FollowerDiskHealth {
     return reportedTicks >= timeoutTicks;
   }
 
+  /// Whether a write has taken at least a whole tick. Any write can span the start of one.
+  boolean isSlow() {
+    return reportedTicks >= 2;
+  }
+
   /// Whether the latency is below `limitTicks` even assuming that the disk has been hung since the
   /// last report. An unresponsive follower therefore never qualifies.
   boolean isFasterThan(long limitTicks) {

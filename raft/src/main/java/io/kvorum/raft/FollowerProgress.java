@@ -110,8 +110,11 @@ final class FollowerProgress {
     };
   }
 
+  /// A follower that waits for its disk has received the appends, so only their size matters
+  /// (raft-H8).
   private boolean isWindowFull() {
-    return inFlight.size() >= limits.windowMessages() || inFlightBytes >= limits.windowBytes();
+    return (inFlight.size() >= limits.windowMessages() && !disk.isSlow())
+        || inFlightBytes >= limits.windowBytes();
   }
 
   /// Whether an append would advance the follower's commit index (raft-R10).
@@ -146,7 +149,9 @@ final class FollowerProgress {
       case REPLICATE -> {
         if (entries > 0) {
           nextIndex += entries;
-          inFlight.addLast(new InFlight(nextIndex - 1, bytes));
+          long mergedBytes =
+              inFlight.size() >= limits.windowMessages() ? inFlight.removeLast().bytes() : 0;
+          inFlight.addLast(new InFlight(nextIndex - 1, mergedBytes + bytes));
           inFlightBytes += bytes;
         }
       }

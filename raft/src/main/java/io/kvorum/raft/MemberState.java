@@ -68,6 +68,19 @@ final class MemberState {
     return commits;
   }
 
+  /// The last index that is both applied and durable.
+  long durableApplied() {
+    return Math.min(commits.applied(), writes.durableIndex());
+  }
+
+  /// The last index that may be applied, once it is committed. Until this process has written to
+  /// the log, a crash would pass for the clean stop of the previous one (raft-H7).
+  long maxApplyIndex() {
+    return options.appliesAhead() && writes.completedSequence() > 0
+        ? log.lastIndex()
+        : writes.durableIndex();
+  }
+
   HeldMessages heldMessages() {
     return heldMessages;
   }

@@ -124,9 +124,7 @@ public final class RaftCore {
     persist.ifPresent(command ->
         state.heldMessages().onWriteIssued(command.sequence(), state.writes().writtenIndex()));
     List<Entry> committed =
-        state
-            .commits()
-            .nextEntriesToApply(state.writes().durableIndex(), state.writes().durableCommit());
+        state.commits().nextEntriesToApply(state.maxApplyIndex(), state.writes().durableCommit());
     Ready.RoleChange role = currentRole();
     Optional<Ready.RoleChange> change =
         role.equals(lastRole) ? Optional.empty() : Optional.of(role);
@@ -142,6 +140,11 @@ public final class RaftCore {
 
   public long commitIndex() {
     return state.commits().committed();
+  }
+
+  /// The last index that is both committed and durable. The state machine may persist up to there.
+  public long durableCommitted() {
+    return Math.min(commitIndex(), state.writes().durableIndex());
   }
 
   public long lastIndex() {
@@ -172,7 +175,7 @@ public final class RaftCore {
     CommitTracker commits = state.commits();
     return commits.isInstalling()
         || appliedTerm() < commits.committedId().term()
-        || commits.hasUndispatched(state.writes().durableIndex())
+        || commits.hasUndispatched(state.maxApplyIndex())
         || state.log().hasUnappliedConfiguration(commits.committed());
   }
 
@@ -276,9 +279,15 @@ public final class RaftCore {
   private void onLeaderMessage(MemberId from, LeaderMessage message) {
     elections.follow(from);
     switch (message) {
-      case AppendEntries append ->
-          AppendEntriesHandler.handle(state, append)
-              .ifPresent(reply -> state.sendWhenDurable(from, reply));
+      case AppendEntries append -> {
+        AppendEntriesHandler.handle(state, append)
+            .ifPresent(reply -> state.sendWhenDurable(from, reply));
+        if (state.options().appliesAhead() && state.disk().isStalledOnWrite()) {
+          // A new leader sends no further entries until it has a reply. This one needs no sync,
+          // because no leader can replace those entries (raft-H8).
+          state.send(from, new AppendReply.Matched(state.durableApplied()));
+        }
+      }
       case Heartbeat(var commitIndex, var readRound) -> {
         if (commitIndex > state.log().lastIndex()) { // the leader caps it at the match index
           throw new LogRolledBackException(commitIndex, state.log().lastIndex());
@@ -351,6 +360,7 @@ public final class RaftCore {
   private void onPersisted(long sequence) {
     state.disk().onLogWriteCompleted();
     state.writes().onCompleted(sequence);
+    releaseEntries();
     logCompactor.onPersisted(sequence);
     snapshotInstaller.onPersisted(sequence);
     state.heldMessages().release(sequence, this::release);
@@ -384,11 +394,17 @@ public final class RaftCore {
   }
 
   private void onApplied(long index) {
-    long freedBytes = state.commits().applied(index);
-    state.log().onApplied(index, state.options().retention());
+    state.commits().applied(index);
+    releaseEntries();
+    elections.campaignIfSoleVoter();
+  }
+
+  /// An entry that is applied but not durable stays in memory, because it has yet to be written.
+  private void releaseEntries() {
+    long freedBytes = state.commits().release(state.durableApplied());
+    state.log().onApplied(state.durableApplied(), state.options().retention());
     if (elections.role() instanceof Leader leader) {
       leader.onApplied(freedBytes);
     }
-    elections.campaignIfSoleVoter();
   }
 }

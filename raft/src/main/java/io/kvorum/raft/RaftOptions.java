@@ -3,8 +3,20 @@ package io.kvorum.raft;
 import io.kvorum.common.Invariant;
 
 /// Timeouts and limits for [RaftCore].
+///
+/// @param appliesAhead whether committed entries are delivered before they are durable locally. The
+///   state machine must then persist none beyond [RaftCore#durableCommitted] (raft-H7)
 public record RaftOptions(
-    Election election, Replication replication, Limits limits, Retention retention) {
+    Election election,
+    Replication replication,
+    Limits limits,
+    Retention retention,
+    boolean appliesAhead) {
+  public RaftOptions(
+      Election election, Replication replication, Limits limits, Retention retention) {
+    this(election, replication, limits, retention, false);
+  }
+
   public static RaftOptions defaults() {
     return new RaftOptions(
         new Election(10, 1, true, true),
@@ -14,15 +26,19 @@ public record RaftOptions(
   }
 
   public RaftOptions withElection(Election newElection) {
-    return new RaftOptions(newElection, replication, limits, retention);
+    return new RaftOptions(newElection, replication, limits, retention, appliesAhead);
   }
 
   public RaftOptions withLimits(Limits newLimits) {
-    return new RaftOptions(election, replication, newLimits, retention);
+    return new RaftOptions(election, replication, newLimits, retention, appliesAhead);
   }
 
   public RaftOptions withRetention(Retention newRetention) {
-    return new RaftOptions(election, replication, limits, newRetention);
+    return new RaftOptions(election, replication, limits, newRetention, appliesAhead);
+  }
+
+  public RaftOptions withAppliesAhead(boolean isEnabled) {
+    return new RaftOptions(election, replication, limits, retention, isEnabled);
   }
 
   /// Election and heartbeat settings.
@@ -64,8 +80,9 @@ public record RaftOptions(
   ///
   /// @param uncommittedBytes the maximum payload that a leader has accepted but not applied;
   ///   further proposals are rejected (raft-B1)
-  /// @param applyBytes the maximum payload delivered to the state machine but not yet applied. A
-  ///   follower rejects further entries once its committed but unapplied backlog is twice this size
+  /// @param applyBytes the maximum payload delivered to the state machine but not yet applied and
+  ///   durable. A follower rejects further entries once its committed but unapplied backlog is
+  ///   twice this size
   /// @param pendingReads the maximum number of reads awaiting leader confirmation; excess reads are
   ///   aborted
   /// @param outstandingWrites the maximum number of in-flight storage commands; further writes are

@@ -21,7 +21,7 @@ import java.util.OptionalLong;
 ///   the request later (raft-S1)
 /// @param logReads reads of durable entries, which must not run on the `peer` thread
 /// @param committed entries to apply, in index order. Each is delivered once per incarnation, and
-///   only after it is durable locally (raft-R12)
+///   unless the options say otherwise, only after it is durable locally (raft-R12)
 /// @param compactLogTo the index, inclusive, up to which the log can be compacted
 /// @param roleChange the current role, term and leader, if any of them changed
 public record Ready(

@@ -186,15 +186,15 @@ final class Replicator {
   ///
   /// Returns empty unless the healthy members form a quorum without the leader, since voting
   /// requires a disk write. A member is healthy if its latency is below `limitTicks` and it has
-  /// synced an entry that the leader has not applied yet. The second condition is needed because an
-  /// idle member reports no latency even if its disk is hung.
+  /// synced an entry that the leader has not both synced and applied. The second condition is
+  /// needed because an idle member reports no latency even if its disk is hung.
   Optional<MemberId> healthySuccessor(long limitTicks) {
     Predicate<MemberId> isHealthy =
         member ->
             findProgress(member)
                     .filter(follower -> follower.disk().isFasterThan(limitTicks))
                     .isPresent()
-                && matchIndex(member) > state.commits().applied();
+                && matchIndex(member) > state.durableApplied();
     return state.quorum().hasQuorum(isHealthy) ? mostUpToDateVoter(isHealthy) : Optional.empty();
   }
 

@@ -15,13 +15,15 @@ import java.util.Optional;
 /// @param termStarts the terms of all entries after `previous`, in index order
 /// @param bootEpoch how many times the log has been opened, including this time; already durable
 ///   (raft-RC7)
+/// @param isClosedCleanly whether the last process that wrote to the log also closed it
 public record RecoveredLog(
     HardState hardState,
     Optional<SnapshotMetadata> snapshot,
     EntryId previous,
     EntryId last,
     List<EntryId> termStarts,
-    long bootEpoch) {
+    long bootEpoch,
+    boolean isClosedCleanly) {
   public RecoveredLog {
     termStarts = List.copyOf(termStarts);
   }

@@ -162,7 +162,8 @@ public final class SegmentedLog implements LogStore {
               log.contents.previous(),
               log.contents.last(),
               log.contents.termStarts(),
-              bootEpoch);
+              bootEpoch,
+              log.hasShutdownRecord);
       return new OpenedLog(log, metadata);
     } catch (Throwable failure) {
       lock.close();

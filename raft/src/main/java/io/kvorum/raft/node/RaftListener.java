@@ -8,17 +8,21 @@ import io.kvorum.raft.SnapshotMetadata;
 import java.util.List;
 
 /// Receives events from a [RaftNode]. All methods are called on the `peer` thread except
-/// [#onFailure] and the first [#onAppended], which may be called from any thread. They must not block, since that would delay
-/// the next batch.
+/// [#onFailure] and the first [#onAppended], which may be called from any thread. They must not
+/// block, since that would delay the next batch.
 public interface RaftListener {
-  /// Announces the entries that are about to be written to the log, and at the start, those that
-  /// it has but that are not applied. They may never be committed.
+  /// Announces the entries that are about to be written to the log, and at the start, those that it
+  /// has but that are not applied. They may never be committed.
   default void onAppended(List<Entry> entries) {}
 
   /// Delivers entries to apply, in index order, including each leader's initial no-op entry. Every
-  /// entry is delivered once per incarnation and is durable locally. `RaftOptions.Limits` bounds
-  /// the payload that has been delivered but not yet applied.
+  /// entry is delivered once per incarnation. Unless `RaftOptions.appliesAhead` is set,
+  /// [#onDurable] has covered it. `RaftOptions.Limits` bounds the payload that has been delivered
+  /// but not yet applied.
   void onCommitted(List<Entry> entries);
+
+  /// Reports the last index that is both committed and durable locally, whenever that advances.
+  default void onDurable(long index) {}
 
   /// Instructs the state machine to install the snapshot identified by `metadata`, after applying
   /// the entries already delivered. The snapshot files are durable locally. No further entries are

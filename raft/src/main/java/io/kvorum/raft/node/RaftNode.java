@@ -344,6 +344,7 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
     private final CompletableFuture<Void> stopped = new CompletableFuture<>();
     private volatile @Nullable Thread thread; // null until the first step
     private long appliedTerm;
+    private long durableCommitted;
     private long nextTickNanos = nanoClock.getAsLong() + options.tick().toNanos();
 
     Loop(ScheduledExecutorService eventLoop, RaftListener listener, RaftMessageSender peers) {
@@ -443,6 +444,10 @@ public final class RaftNode implements LeaderOperations, SnapshotSender.Callback
       }
       if (core.hasLearners()) {
         progress = core.progress(); // a promotion can follow an acknowledgment at once
+      }
+      if (core.durableCommitted() > durableCommitted && !isFailed.get()) {
+        durableCommitted = core.durableCommitted();
+        listener.onDurable(durableCommitted);
       }
       processReady();
       if (core.appliedTerm() > appliedTerm && !isFailed.get()) {

@@ -30,4 +30,10 @@ public record RaftNodeOptions(
   public static RaftNodeOptions of(MemberId self, RaftOptions core, Duration tick) {
     return new RaftNodeOptions(self, core, tick, 64 << 10, 32L << 20);
   }
+
+  /// See [RaftOptions#appliesAhead].
+  public RaftNodeOptions withAppliesAhead(boolean isEnabled) {
+    return new RaftNodeOptions(
+        self, core.withAppliesAhead(isEnabled), tick, inboxEntries, inboxBytes);
+  }
 }

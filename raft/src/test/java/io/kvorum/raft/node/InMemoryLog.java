@@ -108,7 +108,7 @@ final class InMemoryLog implements LogStore {
     LogTerms terms = new LogTerms(base, List.of());
     entries.forEach(entry -> terms.append(entry.id()));
     EntryId last = entries.isEmpty() ? base : entries.getLast().id();
-    return new RecoveredLog(hardState, marker, base, last, terms.termStarts(), 1);
+    return new RecoveredLog(hardState, marker, base, last, terms.termStarts(), 1, false);
   }
 
   @Override

@@ -161,7 +161,7 @@ final class InvariantChecker {
     NavigableMap<Long, Entry> before = appliedBy(member.id);
     Entry again = before.put(entry.index(), entry);
     assertThat(again == null || again.equals(entry)).as("%s replays %s", member.id, entry).isTrue();
-    assertThat(member.isDurable(entry))
+    assertThat(member.isDurable(entry) || member.options.appliesAhead())
         .as("%s applies %s before it is durable", member.id, entry.id())
         .isTrue();
     Entry previous = decided.putIfAbsent(entry.index(), entry);

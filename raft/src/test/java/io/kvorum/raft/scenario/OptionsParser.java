@@ -28,6 +28,7 @@ final class OptionsParser {
             scenarioLine.named("writebytes", limits.writeBytes())),
         new RaftOptions.Retention(
             (int) scenarioLine.named("tail", options.retention().entries()),
-            scenarioLine.named("tailbytes", options.retention().bytes())));
+            scenarioLine.named("tailbytes", options.retention().bytes())),
+        scenarioLine.isEnabled("ahead", options.appliesAhead()));
   }
 }

@@ -3,6 +3,7 @@ package io.kvorum.raft.simulation;
 import io.kvorum.raft.CoreProbe;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
+import io.kvorum.raft.EntryKind;
 import io.kvorum.raft.Input;
 import io.kvorum.raft.RaftMessage.AppendEntries;
 import io.kvorum.raft.Ready;
@@ -161,8 +162,8 @@ final class CommitChecker {
         committed);
   }
 
-  /// raft-R12: entries are delivered without gaps, only once locally durable, and never while a
-  /// snapshot install is pending.
+  /// raft-R12: entries are delivered without gaps, only once locally durable unless raft-H7
+  /// applies, and never while a snapshot install is pending.
   void onDrained(MemberProcess process, Ready ready) {
     if (ready.install().isPresent()) {
       process.observedState.lastDelivered = ready.install().get().id().index();
@@ -177,8 +178,9 @@ final class CommitChecker {
           process.observedState.lastDelivered);
       process.observedState.lastDelivered = entry.index();
       SimulationFailureException.check(
-          process.host.durable.covers(entry.index())
-              && process.host.durable.termAt(entry.index()) == entry.term(),
+          (world.profile().options().appliesAhead() && entry.kind() == EntryKind.NORMAL)
+              || (process.host.durable.covers(entry.index())
+                  && process.host.durable.termAt(entry.index()) == entry.term()),
           "raft-I6",
           "%s hands out %s before it is durable",
           process,

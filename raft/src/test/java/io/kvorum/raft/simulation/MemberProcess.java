@@ -330,8 +330,11 @@ final class MemberProcess {
   }
 
   /// Flushes the state machine. The log can then drop its prefix, except for entries pinned by an
-  /// outgoing snapshot (raft-S8).
+  /// outgoing snapshot (raft-S8). A state that is ahead of the log has to wait (raft-H7).
   void flush() {
+    if (state.appliedIndex() > core.durableCommitted()) {
+      return;
+    }
     host.flushed = state.copy();
     host.snapshots.headMap(host.flushed.appliedIndex(), true).clear();
     effect();

@@ -98,7 +98,7 @@ record Profile(
         preset,
         voters,
         maxVoters < 7 ? 0 : learners,
-        options(preset, random),
+        options(preset, random).withAppliesAhead(Math.floorMod(LogImage.mix(seed, 7), 4) > 0),
         gaps,
         timings,
         random.nextInt(8, 33) * 512);

@@ -20,7 +20,7 @@ class ForceNewClusterTest {
         new StoreIdentity(1, new MemberId(0x5ead), UUID.randomUUID(), StoreIdentity.State.MEMBER);
     RecoveredLog empty =
         new RecoveredLog(
-            HardState.NONE, Optional.empty(), EntryId.NONE, EntryId.NONE, List.of(), 1);
+            HardState.NONE, Optional.empty(), EntryId.NONE, EntryId.NONE, List.of(), 1, false);
 
     assertThatThrownBy(() ->
             ForceNewCluster.buildWrite(
