@@ -70,6 +70,7 @@ public final class KvorumServer implements AutoCloseable {
   // These outlive a member, which is started again after a repair or a replacement.
   final MemberConfig config;
   final ServerHooks hooks;
+  final boolean isStandalone;
   final List<Feature> features;
 
   /// One for each of the features, in their order.
@@ -95,6 +96,7 @@ public final class KvorumServer implements AutoCloseable {
     this.resources = resources;
     this.config = MemberConfig.of(builder.settings, url -> Builder.assignPort(url, ports));
     this.hooks = builder.hooks;
+    this.isStandalone = builder.isStandalone;
     this.features = List.copyOf(builder.features);
     this.extensions = builder.features.stream().map(it -> it.configure(builder.settings)).toList();
     this.comparedSettings =
@@ -253,6 +255,7 @@ public final class KvorumServer implements AutoCloseable {
     private Runnable removalListener = () -> {};
     private ServerHooks hooks = ServerHooks.NONE;
     private List<Feature> features = List.of();
+    private boolean isStandalone;
 
     private Builder(SettingValues settings) {
       this.settings = settings;
@@ -329,6 +332,15 @@ public final class KvorumServer implements AutoCloseable {
     @CanIgnoreReturnValue
     public Builder hooks(ServerHooks hooks) {
       this.hooks = requireNonNull(hooks);
+      return this;
+    }
+
+    /// Declares that the process is the server's own, which lets it keep serving while its log
+    /// stalls (decision 35). RocksDB must be on the system class path, and unless the server has
+    /// been closed, the process must end with `_exit`. Intended for `kvorum server`.
+    @CanIgnoreReturnValue
+    public Builder standalone() {
+      isStandalone = true;
       return this;
     }
 

@@ -21,6 +21,7 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.mvcc.watch.WatchHub;
 import io.kvorum.raft.log.LogOptions;
+import io.kvorum.raft.log.RecoveredLog;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.raft.peer.StartupPeerServer;
@@ -226,7 +227,8 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
       for (ServerExtension extension : server.extensions) {
         extension.prepareDirectory(config, server.peers, server.lifecycle, options);
       }
-      StoreOptions storeOptions = server.hooks.tune(config.storeOptions());
+      StoreOptions storeOptions =
+          server.hooks.tune(config.storeOptions()).withGatedFlushes(server.isStandalone);
       DataDirectory directory =
           server.autoReplace.isPresent()
               ? server.autoReplace.get().open(options)
@@ -446,7 +448,8 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
 
   private ReadinessInterceptor newReadinessInterceptor() throws IOException {
     long authIndex = storage.currentAuthIndex();
-    long lastIndex = storage.openedLog().recoveredLog().lastIndex();
+    RecoveredLog log = storage.openedLog().recoveredLog();
+    long lastIndex = log.isClosedCleanly() ? log.lastIndex() : Long.MAX_VALUE;
     return new ReadinessInterceptor(
         server.rpcs,
         server.lifecycle::state,
@@ -701,7 +704,7 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
       shutdown = Shutdown.CRASH;
       // This comes first, so that no client sees the errors that the next steps cause.
       server.clients.detach();
-      replica.raft().halt();
+      replica.halt();
       resources.close();
     }
   }

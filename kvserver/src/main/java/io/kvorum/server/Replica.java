@@ -28,6 +28,7 @@ import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.raft.recovery.Incarnation;
 import io.kvorum.raft.recovery.TermHistory;
 import io.kvorum.replica.apply.Applier;
+import io.kvorum.replica.apply.ApplyAheadFilter;
 import io.kvorum.replica.apply.ApplyLimits;
 import io.kvorum.replica.apply.ApplyListener;
 import io.kvorum.replica.command.ProposalId;
@@ -146,7 +147,9 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
     this.storage = storage;
     this.metrics = server.metrics;
     this.resources = resources;
-    this.raft = createRaftNode(server.hooks.tune(raftOptions()), nanoClock);
+    this.raft =
+        createRaftNode(
+            server.hooks.tune(raftOptions()).withAppliesAhead(server.isStandalone), nanoClock);
     this.eraser =
         new HistoryEraser(
             storage, raft, () -> snapshots().abandonInterruptedTransfers(), nanoClock);
@@ -389,7 +392,8 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
 
   /// Starts Raft and the `apply` thread. No peers are connected yet.
   void start() {
-    resources.setHaltAction(raft::halt);
+    resources.setHaltAction(this::halt);
+    resources.add(storage.store().flushGate()::onLogStopped);
     resources.add(raft).start(peers.eventLoop(), new RaftEventDispatcher(), peers);
     resources.add(reads);
     resources.add(proposalTracker);
@@ -402,6 +406,12 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
         });
     saveMemberList(clusterState());
     applier.start();
+  }
+
+  /// Stops Raft at once; see [RaftNode#halt].
+  void halt() {
+    raft.halt();
+    storage.store().flushGate().onLogStopped();
   }
 
   /// Runs on the `apply` thread once that has started. Membership changes are rare enough for the
@@ -578,6 +588,8 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
   /// Dispatches the Raft node's events. Runs on the `peer` thread and never blocks.
   private final class RaftEventDispatcher implements RaftListener {
     private final RaftStatusLog statusLog = new RaftStatusLog();
+    private final ApplyAheadFilter committed =
+        new ApplyAheadFilter(storage.store().flushGate(), applier::onCommitted);
 
     @Override
     public void onAppended(List<Entry> entries) {
@@ -586,7 +598,12 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
 
     @Override
     public void onCommitted(List<Entry> entries) {
-      applier.onCommitted(entries);
+      committed.onCommitted(entries);
+    }
+
+    @Override
+    public void onDurable(long index) {
+      committed.onLogDurable(index);
     }
 
     @Override

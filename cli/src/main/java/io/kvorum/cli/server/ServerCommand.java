@@ -81,7 +81,7 @@ public final class ServerCommand {
   }
 
   private static void run(SettingValues settings, ShutdownHook hook) {
-    GcWatchdog.start(System::nanoTime, Runtime.getRuntime()::halt);
+    GcWatchdog.start(System::nanoTime, ImmediateExit::exit);
     HeapTrimmer.start(System::nanoTime);
     try {
       NettyProperties.apply(MemberConfig.directMemoryBytes(settings));
@@ -90,6 +90,7 @@ public final class ServerCommand {
               .onFailure(FatalErrorHandler.forProcess()::stop)
               .onRemoval(() -> Thread.ofPlatform().name("leave").start(() -> hook.exit(0)))
               .features(Features.ALL)
+              .standalone()
               .start());
     } catch (ConfigException e) {
       logNotice(Notice.invalidFlags(ErrorMessages.of(e)));

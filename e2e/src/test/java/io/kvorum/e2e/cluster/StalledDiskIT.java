@@ -3,6 +3,7 @@ package io.kvorum.e2e.cluster;
 import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.client.core.Get;
 import io.kvorum.client.core.KeepAlive;
 import io.kvorum.client.core.Put;
 import io.kvorum.client.core.RpcClient;
@@ -10,17 +11,21 @@ import io.kvorum.client.core.RpcException;
 import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
 import io.kvorum.e2e.OptionalProgram;
+import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.mvcc.Event;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/// Makes fsync hang on a real leader (decision 6).
+/// Makes fsync hang on a real member (decisions 6 and 35).
 @Tag("full")
 class StalledDiskIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
@@ -63,7 +68,7 @@ class StalledDiskIT {
         await("a healthy follower")
             .until(() -> follower.process().get("/readyz/disk").equals("ok\n"));
         assertThat(Files.readString(stalled.logFile())).contains("disk is stalled");
-        assertThat(events).as("the watch resumes on the follower").succeedsWithin(TIMEOUT);
+        assertThat(events).as("the watch").succeedsWithin(TIMEOUT);
       }
 
       syncs.heal();
@@ -71,6 +76,49 @@ class StalledDiskIT {
       await("readiness").until(() -> stalled.process().get("/readyz").equals("ok\n"));
       await("the log line")
           .until(() -> Files.readString(stalled.logFile()).contains("disk has recovered"));
+    }
+  }
+
+  /// The puts outnumber the appends that can usually be in flight, and the compaction starts a
+  /// flush.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anyMember_fsyncHangsUntilThePowerFails_servesMeanwhileAndLosesNothing(
+      boolean isLeader, @TempDir Path directory) throws Exception {
+    try (Cluster cluster =
+        Cluster.builder(directory)
+            .processFaults(OptionalProgram.GCC.require())
+            .flags(ELECTION_TIMEOUT)
+            .start()) {
+      ClusterMember stalled = isLeader ? cluster.leader() : cluster.followers().getFirst();
+      ProcessFaults faults = stalled.processFaults().orElseThrow();
+      int puts = 0;
+      try (RpcClient client = RpcClient.of("http://" + stalled.endpoint())) {
+        faults.syncs().delay(Duration.ofMinutes(10));
+
+        for (int end = Integer.MAX_VALUE; puts < end; puts++) {
+          long revision = client.kv().put(Put.of("k" + puts, "v")).get().getHeader().getRevision();
+          assertThat(client.kv().get("k" + puts).get().getCount()).isOne();
+          if (puts == 100) {
+            var _ =
+                stalled.kv().compact(CompactionRequest.newBuilder().setRevision(revision).build());
+          }
+          if (puts % 100 == 0 && stalled.countLogLines("disk is stalled") > 0) {
+            end = Math.min(end, puts + 1_000);
+          }
+        }
+      }
+      assertThat(stalled.isLeader()).isFalse();
+
+      stalled.kill();
+      var _ = faults.power().simulate(new SplittableRandom(1));
+      faults.syncs().heal();
+      stalled.restart();
+
+      try (RpcClient client = RpcClient.of("http://" + stalled.endpoint())) {
+        assertThat(client.kv().get(Get.prefix("k").countOnly()).get().getCount()).isEqualTo(puts);
+      }
+      assertThat(stalled.recoveryRecords()).isEmpty();
     }
   }
 

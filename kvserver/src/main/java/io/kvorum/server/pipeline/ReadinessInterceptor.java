@@ -26,7 +26,8 @@ import java.util.function.Supplier;
 /// @param isAuthCurrent whether the member has caught up with its cluster before, and has applied
 ///   every auth change that was in its log at startup
 /// @param mayReadKeys whether the member has applied all entries that were in its log at startup,
-///   and does not have to check its data for corruption first
+///   which a crash has not cut short (decision 35), and does not have to check its data for
+///   corruption first
 public record ReadinessInterceptor(
     RpcTable rpcs,
     Supplier<ServerState> state,
