@@ -60,7 +60,9 @@ final class Nemesis {
     DELAY_PACKETS,
     STARVE_THREADS,
     SLOW_DISK,
+    SLOW_READS,
     HUNG_DISK,
+    HUNG_LOG_THEN_POWER_LOSS,
     FULL_DISK,
     CLOCK_JUMP,
     TRANSFER_LEADERSHIP;
@@ -124,7 +126,13 @@ final class Nemesis {
           during(() -> scheduler.setStallProbability(0.02), () -> scheduler.setStallProbability(0));
       case SLOW_DISK ->
           during(() -> disk.slowDown(scheduler.logUniform(10_000_000, 2_000_000_000)), disk::heal);
+      case SLOW_READS ->
+          during(() -> disk.slowDownReads(scheduler.logUniform(500_000, 10_000_000)), disk::heal);
       case HUNG_DISK -> during(disk::hang, disk::heal);
+      case HUNG_LOG_THEN_POWER_LOSS -> {
+        during(disk::hangLog, host::cutPower);
+        disk.heal();
+      }
       case FULL_DISK ->
           during(() -> disk.fillUntilFree(scheduler.logUniform(1_000, 50_000_000)), disk::heal);
       case CLOCK_JUMP ->

@@ -178,6 +178,7 @@ final class Node {
                       new AdminFeature()))
               .setAll(settings)
               .hooks(hooks)
+              .standalone()
               .onFailure(cause -> exit(self, cause))
               .onRemoval(self::kill)
               .start();
@@ -261,6 +262,11 @@ final class Node {
       if (scheduler.chance(yieldProbability)) {
         scheduler.sleep(1);
       }
+    }
+
+    @Override
+    public void onDiskRead() {
+      host.disk().read();
     }
 
     @Override

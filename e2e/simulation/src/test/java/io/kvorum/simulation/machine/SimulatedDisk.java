@@ -42,7 +42,9 @@ public final class SimulatedDisk extends FileSystem implements StorageEngine.Pro
   private long extraSyncNanos;
   private OptionalLong fixedSyncNanos = OptionalLong.empty();
   private long syncs;
+  private long readNanos;
   private boolean isHung;
+  private boolean isLogHung;
 
   private record DirectoryChange(List<Inode> directories, Runnable undo) {}
 
@@ -100,6 +102,23 @@ public final class SimulatedDisk extends FileSystem implements StorageEngine.Pro
     isHung = true;
   }
 
+  /// Blocks the syncs of the `log` thread until [#heal], as if the log had a volume of its own.
+  public void hangLog() {
+    isLogHung = true;
+  }
+
+  /// Makes one in four of the store's reads take up to `nanos`.
+  public void slowDownReads(long nanos) {
+    readNanos = nanos;
+  }
+
+  /// Takes the time of one of the store's reads.
+  public void read() {
+    if (readNanos > 0 && scheduler.chance(0.25)) {
+      scheduler.sleep(1 + scheduler.random().nextLong(readNanos));
+    }
+  }
+
   /// Lets another program use all space but `bytes`.
   public void fillUntilFree(long bytes) {
     freeBytes = bytes;
@@ -113,7 +132,9 @@ public final class SimulatedDisk extends FileSystem implements StorageEngine.Pro
 
   public void heal() {
     extraSyncNanos = 0;
+    readNanos = 0;
     isHung = false;
+    isLogHung = false;
     freeBytes = capacityBytes;
   }
 
@@ -152,7 +173,7 @@ public final class SimulatedDisk extends FileSystem implements StorageEngine.Pro
     scheduler.sleep(
         fixedSyncNanos.orElseGet(
             () -> 1 + scheduler.random().nextLong(normalSyncNanos + extraSyncNanos)));
-    while (isHung) {
+    while (isHung || (isLogHung && Thread.currentThread().getName().equals("log"))) {
       scheduler.sleepMillis(100, 200);
     }
     inode.sync();
