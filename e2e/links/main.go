@@ -7,7 +7,7 @@
 // between its clients and the members (network.go, link.go), stalls the members' disks (disk.go), and drives the workloads
 // (workload.go).
 //
-// The benchmarks borrow the link (mirror.go) and the disk (slowdisk.go).
+// The benchmarks borrow the link (mirror.go) and the disk (slowdisk.go), and have a cloud volume here (volume.go).
 package main
 
 import (
@@ -33,6 +33,7 @@ const (
 	mirrorArgument     = "--mirror"
 	slowDiskArgument   = "--slow-disk"
 	syncServerArgument = "--serve-syncs"
+	volumeArgument     = "--volume"
 )
 
 func run(arguments []string) error {
@@ -45,6 +46,8 @@ func run(arguments []string) error {
 		return slowDiskMain(arguments[1:])
 	case len(arguments) == 2 && arguments[0] == syncServerArgument:
 		return syncServerMain(arguments[1])
+	case len(arguments) > 0 && arguments[0] == volumeArgument:
+		return volumeMain(arguments[1:])
 	}
 	return compareMain()
 }

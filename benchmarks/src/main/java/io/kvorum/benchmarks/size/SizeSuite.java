@@ -26,6 +26,7 @@ public record SizeSuite(double scale, Pattern nameFilter) {
         List.of(
             new GrowthCase("keys", Contents.SMALL_KEYS, scale),
             new GrowthCase("pods", Contents.PODS, scale),
+            new VolumeCase(scale),
             new BackupCase(scale),
             new LargeClusterCase(scale));
     for (SizeCase sizeCase : cases) {
