@@ -61,6 +61,7 @@ import io.kvorum.server.health.ClusterReport;
 import io.kvorum.server.health.DiskSpaceGuard;
 import io.kvorum.server.health.HealthReporter;
 import io.kvorum.server.health.LeadershipGuard;
+import io.kvorum.server.health.StalledDiskGuard;
 import io.kvorum.server.health.StatusProber;
 import io.kvorum.server.health.metrics.MemberMetrics;
 import io.kvorum.server.http.DebugVars;
@@ -124,6 +125,7 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
   private final ForwardingLessor lessor;
   private final ReconfigurationValidator validator;
   private final DiskSpaceGuard diskGuard;
+  private final StalledDiskGuard stallGuard;
   private final ClusterMonitor monitor;
   private final MemberFeatures features = new MemberFeatures();
   private final MemberMetrics metrics;
@@ -206,6 +208,7 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
             threads.pools().background(),
             nowNanos);
     this.diskGuard = new DiskSpaceGuard(server.actions);
+    this.stallGuard = new StalledDiskGuard(replica.self());
     this.leadership =
         new LeadershipGuard(config, replica.self(), replica.transfers(), server.actions, nowNanos);
     this.monitor = newClusterMonitor(disks, nowNanos);
@@ -344,6 +347,7 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
     if (config.get(RESERVE_DISK_SPACE)) {
       cluster.addListener((reports, now) -> diskGuard.onReports(reports));
     }
+    cluster.addListener((reports, now) -> stallGuard.onReports(reports));
     cluster.addListener(leadership::onReports);
     cluster.addListener((reports, now) -> retainLog(reports, disks));
     metrics.register(cluster, disks, diskGuard);
@@ -454,7 +458,8 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
         server.rpcs,
         server.lifecycle::state,
         () -> store.appliedIndex() >= authIndex && replica.hasEverCaughtUp(),
-        () -> store.appliedIndex() >= lastIndex && !checks.hasInitialCheck());
+        () -> store.appliedIndex() >= lastIndex && !checks.hasInitialCheck(),
+        stallGuard::divertsClients);
   }
 
   /// Waits until this member has applied every entry known to be committed. It must not connect to

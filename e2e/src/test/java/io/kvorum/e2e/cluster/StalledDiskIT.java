@@ -2,6 +2,7 @@ package io.kvorum.e2e.cluster;
 
 import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.client.core.Get;
 import io.kvorum.client.core.KeepAlive;
@@ -12,6 +13,8 @@ import io.kvorum.client.core.WatchObserver;
 import io.kvorum.client.core.WatchSpec;
 import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.proto.etcd.CompactionRequest;
+import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.mvcc.Event;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -119,6 +122,36 @@ class StalledDiskIT {
         assertThat(client.kv().get(Get.prefix("k").countOnly()).get().getCount()).isEqualTo(puts);
       }
       assertThat(stalled.recoveryRecords()).isEmpty();
+    }
+  }
+
+  /// A change of users waits for the member's own log, and so does everything after it.
+  @Test
+  void follower_cannotApplyDuringAStall_sendsItsClientsToTheOthers(@TempDir Path directory)
+      throws Exception {
+    try (Cluster cluster =
+        Cluster.builder(directory)
+            .processFaults(OptionalProgram.GCC.require())
+            .flags(ELECTION_TIMEOUT)
+            .start()) {
+      ClusterMember stalled = cluster.followers().getFirst();
+      SyncFaults syncs = stalled.processFaults().orElseThrow().syncs();
+      PutRequest put = Put.of("key", "value").request();
+      RangeRequest get = Get.of("key").request();
+      syncs.delay(Duration.ofMinutes(10));
+      try (RpcClient healthy = RpcClient.of("http://" + cluster.leader().endpoint())) {
+        var _ = healthy.auth().addUser("user", "secret").get();
+      }
+
+      await("a rejection that clients retry")
+          .untilAsserted(() ->
+              assertThatThrownBy(() -> stalled.kv().withDeadlineAfter(Duration.ofSeconds(1)).put(put))
+                  .hasMessage("UNAVAILABLE: there is no connection available"));
+      assertThatThrownBy(() -> stalled.kv().range(get)).hasMessageEndingWith("no leader");
+      var _ = stalled.kv().range(get.toBuilder().setSerializable(true).build());
+
+      syncs.heal();
+      await("a put").ignoreExceptions().until(() -> stalled.kv().put(put).hasHeader());
     }
   }
 

@@ -6,10 +6,12 @@
 /// | Threads | Work |
 /// |---|---|
 /// | `small-read-*`, `bulk-read-*`, `streamed-read-*` | Reads that are too large for an event loop |
+/// | `prefetch-*` | The reads that appended entries will need when they are applied |
 /// | `inflate-*`, `password-*`, `lease-check-*` | Decompression, bcrypt, authorizing keep-alives |
 /// | `handshake-*`, `peer-handshake`, `certificates` | TLS handshakes and certificate reloading |
 /// | `log-files`, `log-reads` | Recycling segments; reading old entries for followers |
 /// | `state-files`, `background-writer` | Flushes and dropping history; spilling large commands |
+/// | `state-errors` | Noticing a failed flush or compaction |
 /// | `snapshots`, `snapshot-*` | Snapshot transfer |
 /// | `background-*` | Unsynced watchers, defragmentation, and monitoring the volumes |
 /// | `backups-*`, `sort`, `hash`, `scrub` | Scans of the whole store |

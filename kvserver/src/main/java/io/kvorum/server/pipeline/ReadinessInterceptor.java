@@ -28,11 +28,14 @@ import java.util.function.Supplier;
 /// @param mayReadKeys whether the member has applied all entries that were in its log at startup,
 ///   which a crash has not cut short (decision 35), and does not have to check its data for
 ///   corruption first
+/// @param divertsClients whether the member serves, but cannot apply entries as the others can. It
+///   then rejects the applications' calls that would wait for that, so that they retry elsewhere
 public record ReadinessInterceptor(
     RpcTable rpcs,
     Supplier<ServerState> state,
     BooleanSupplier isAuthCurrent,
-    BooleanSupplier mayReadKeys)
+    BooleanSupplier mayReadKeys,
+    BooleanSupplier divertsClients)
     implements ServerInterceptor {
   /// etcd's Go and Java clients retry a write on another endpoint only after this exact message,
   /// which tells them that it was not executed.
@@ -43,10 +46,15 @@ public record ReadinessInterceptor(
   public <ReqT, RespT> ServerCall.Listener<ReqT> interceptCall(
       ServerCall<ReqT, RespT> call, Metadata headers, ServerCallHandler<ReqT, RespT> next) {
     ServerState current = state.get();
-    if (current.isServing()) {
+    if (current.isServing() && !divertsClients.getAsBoolean()) {
       return next.startCall(call, headers);
     }
     RpcTable.Row row = rpcs.row(call.getMethodDescriptor());
+    if (current.isServing()) {
+      return row.is(Trait.APPLICATION) && row.audit() != AuditPolicy.IF_DENIED
+          ? CallValidationInterceptor.reject(call, NOT_EXECUTED)
+          : next.startCall(call, headers);
+    }
     boolean isWaiting = current instanceof ServerState.WaitingForQuorum;
     boolean needsNoQuorum =
         row.is(Trait.NO_QUORUM) || (row.is(Trait.NO_QUORUM_READ) && mayReadKeys.getAsBoolean());
@@ -68,10 +76,10 @@ public record ReadinessInterceptor(
     return Status.UNAVAILABLE.withDescription("kvorum: the member is " + state.description());
   }
 
-  /// Returns a barrier that fails at once until the member serves, so that clients move on.
+  /// Returns a barrier that fails at once unless the member serves, so that clients move on.
   public LinearizableReads.Barrier guard(LinearizableReads.Barrier barrier) {
     return (loop, requirement, callback) -> {
-      if (state.get().isServing()) {
+      if (state.get().isServing() && !divertsClients.getAsBoolean()) {
         barrier.whenReady(loop, requirement, callback);
       } else {
         loop.execute(() -> callback.onFailure(ReadFailure.NO_LEADER));
