@@ -631,6 +631,7 @@ public final class MvccStore implements AutoCloseable {
     if (closed) {
       return;
     }
+    flushGate().onLogStopped();
     StateDb db = view.db;
     try (db) {
       releaseDb();
@@ -640,7 +641,6 @@ public final class MvccStore implements AutoCloseable {
   /// Closes everything except the database.
   private void releaseDb() {
     closed = true;
-    flushGate().onLogStopped();
     ApplierView currentView = view;
     try (currentView) {
       try (maintenance) {
