@@ -95,6 +95,7 @@ final class ElectionChecker {
           requireTerm(process, durable, term);
         }
       }
+      case RaftMessage.AppendReply.Matched(var index) when isSettled(process, index) -> {}
       case RaftMessage.AppendReply.Matched _, RaftMessage.AppendReply.Conflict _ ->
           requireTerm(process, durable, term);
       case RaftMessage.LeaderMessage _,
@@ -113,6 +114,14 @@ final class ElectionChecker {
     }
     SimulationFailureException.check(
         term <= allowed, "raft-I12", "%s in term %d sends %s", process, allowed, envelope);
+  }
+
+  /// raft-H8: an acknowledgment needs no durable term if it is for a committed entry on the disk.
+  private boolean isSettled(MemberProcess process, long index) {
+    LogImage durable = process.host.durable;
+    return index <= commits.committedIndex()
+        && (index < durable.baseIndex()
+            || (durable.covers(index) && durable.hashAt(index) == commits.hashAt(index)));
   }
 
   private static void requireTerm(MemberProcess process, TermAndVote durable, long term) {
