@@ -145,7 +145,8 @@ class StalledDiskIT {
 
       await("a rejection that clients retry")
           .untilAsserted(() ->
-              assertThatThrownBy(() -> stalled.kv().withDeadlineAfter(Duration.ofSeconds(1)).put(put))
+              assertThatThrownBy(
+                      () -> stalled.kv().withDeadlineAfter(Duration.ofSeconds(1)).put(put))
                   .hasMessage("UNAVAILABLE: there is no connection available"));
       assertThatThrownBy(() -> stalled.kv().range(get)).hasMessageEndingWith("no leader");
       var _ = stalled.kv().range(get.toBuilder().setSerializable(true).build());
