@@ -56,7 +56,7 @@ public final class Prefetch {
     for (ByteString key : keys) {
       lookupByKey.computeIfAbsent(
           key,
-          _ -> {
+          unused -> {
             lookups.add(new Lookup(key.toByteArray()));
             return lookups.getLast();
           });

@@ -184,7 +184,7 @@ final class Prefetcher implements AutoCloseable {
       pool.execute(() -> {
         try {
           task.run();
-        } catch (RuntimeException _) {
+        } catch (RuntimeException ignored) {
           // A failed read has stopped the store. The applier reports an entry that it cannot
           // decode, if that is ever committed.
         } finally {

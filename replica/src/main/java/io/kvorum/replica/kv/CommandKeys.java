@@ -25,7 +25,7 @@ public final class CommandKeys {
         case PUT, DELETE_RANGE, TXN -> true;
         default -> false;
       };
-    } catch (InvariantViolationException _) {
+    } catch (InvariantViolationException e) {
       return false; // the applier reports the entry, if it is ever committed
     }
   }
