@@ -14,6 +14,7 @@ import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
 import io.kvorum.e2e.cluster.ThrottledProxy;
 import io.kvorum.proto.etcd.CompactionRequest;
+import io.kvorum.proto.etcd.PutRequest;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
@@ -74,26 +75,27 @@ class SmallVolumeIT {
     }
   }
 
+  /// The rewrites leave about 55 MiB of deleted values, among live ones in every file.
   @Test
-  void storeIsRewrittenUntilPutsAreRefused_leftAlone_acceptsThemAgain() throws Exception {
-    int keys = 388;
-    try (Cluster cluster = Cluster.builder(directory).size(1).diskMebibytes(270).start()) {
+  void diskIsNearlyFullOfDeletedValues_leftAlone_putsAreAcceptedAgain() throws Exception {
+    int keys = 400;
+    try (Cluster cluster =
+        Cluster.builder(directory).size(1).diskMebibytes(1024).flags("--undo-window=0").start()) {
       ClusterMember member = cluster.member(0);
-      for (int i = 0; i < keys; i++) {
-        write(member, i);
+      for (int i = 0; i < keys + 600; i++) {
+        write(member, i < keys ? i : random.nextInt(keys));
       }
-      for (int round = 0; round < 3; round++) {
-        long startNanos = System.nanoTime();
-        refusals = 0;
-        for (int i = 0; i < 3_000 && refusals == 0; i++) {
-          write(member, random.nextInt(keys));
-          Thread.sleep(Duration.ofMillis(10L * i / 3).minusNanos(System.nanoTime() - startNanos));
-        }
+      Tmpfs disk = member.disk().orElseThrow();
+      long usedBytes =
+          FileOperations.totalBytes(disk.root()) - FileOperations.usableBytes(disk.root());
 
-        await("puts are accepted")
-            .during(Duration.ofSeconds(2))
-            .until(() -> member.process().metric("kvorum_disk_rejecting_writes") == 0);
-      }
+      disk.resize((int) (usedBytes >> 20) + 45);
+
+      await("a nearly full disk").until(() -> member.countLogLines("disk is nearly full") > 0);
+      await("room").until(() -> member.countLogLines("disk has room again") > 0);
+      await("a put")
+          .ignoreExceptions()
+          .until(() -> CatchUpWorkload.put(member, "k", ByteString.EMPTY) > 0);
     }
   }
 
@@ -101,12 +103,13 @@ class SmallVolumeIT {
   void learnerNeverCame_removed_itsLogIsReleasedWithoutFurtherWrites() throws Exception {
     try (Cluster cluster = Cluster.builder(directory).size(1).start()) {
       ClusterMember member = cluster.member(0);
-      for (int key = 0; key < 300; key++) {
-        write(member, key);
-      }
       ClusterMember learner = cluster.addLearner("absent");
-      for (int key = 300; key < 1_800; key++) {
-        write(member, key);
+      ByteString value = ByteString.copyFrom(new byte[1 << 20]);
+      PutRequest copy =
+          PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).setIgnoreValue(true).build();
+      for (int i = 0; i < 150; i++) {
+        long _ = CatchUpWorkload.put(member, "k", value);
+        var _ = member.kv().put(copy); // the log is kept while it is smaller than the store
       }
       assertThat(countSegments(member)).isGreaterThan(8);
 
