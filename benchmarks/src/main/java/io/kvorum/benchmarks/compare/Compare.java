@@ -77,6 +77,7 @@ public final class Compare implements Callable<Integer> {
     QUICK(1, 3, 4, 10),
     CALLS(1, 3, 0, 0), // has times of its own
     DEPLOYED(3, 3, 20, 0),
+    STALLS(3, 3, 10, 0),
     RESTARTS(3, 20, 0, 30),
     BUSY_START(3, 1, 180, 5),
     OVERLOAD(3, 3, 20, 120),
@@ -103,7 +104,7 @@ public final class Compare implements Callable<Integer> {
 
     /// Whether the load leaves so much CPU time that both servers can run it at once.
     boolean isLight() {
-      return this == DEPLOYED || this == RESTARTS;
+      return this == DEPLOYED || this == STALLS || this == RESTARTS;
     }
 
     @Override
@@ -165,6 +166,7 @@ public final class Compare implements Callable<Integer> {
   private List<Stage> stages() throws IOException {
     return switch (suite) {
       case DEPLOYED -> Stage.deployed();
+      case STALLS -> Stage.stalls();
       case RESTARTS -> Stage.rollingRestarts();
       case BUSY_START -> Stage.busyStart();
       case OVERLOAD -> Stage.overload();

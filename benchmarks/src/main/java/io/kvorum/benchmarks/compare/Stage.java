@@ -57,16 +57,10 @@ record Stage(String name, Preload preload, Launcher launcher, List<BenchmarkCase
   /// warm-ups add up to the minutes in the titles.
   static List<Stage> deployed() throws IOException {
     PeerLink link = new PeerLink();
-    Launcher launcher =
-        (builder, server) -> withSlowDisks(link.connect(builder), server, ZONES.syncDelay);
     BenchmarkCase start = new NewClusterCase("start", ORDINARY, _ -> ORDINARY.requestsPerSecond());
     BenchmarkCase ordinary = new OrdinaryLoadCase(ORDINARY);
     BenchmarkCase light = new OrdinaryLoadCase(Shape.small(100));
-    BenchmarkCase leaderStall = new DiskStallCase(ORDINARY, Cluster::leader);
-    BenchmarkCase followerStall =
-        new DiskStallCase(ORDINARY, cluster -> cluster.followers().getFirst());
     Schedule warm = new Schedule(5, 3, 15);
-    Schedule stalls = new Schedule(0, 3, 10);
     List<BenchmarkCase> cases =
         List.of(
             new DeployedCase(link, ZONES, "minute 1", new Schedule(15, 1, 60), start),
@@ -74,10 +68,28 @@ record Stage(String name, Preload preload, Launcher launcher, List<BenchmarkCase
             new DeployedCase(link, ZONES, "minute 15", new Schedule(660, 3, 20), ordinary),
             new DeployedCase(link, REGIONS, "warm", warm, ordinary),
             new DeployedCase(link, ONE_MACHINE, "warm", warm, ordinary),
-            new DeployedCase(link, ZONES, light.name(), warm, light),
-            new DeployedCase(link, ZONES, "the leader's disk stalls", stalls, leaderStall),
-            new DeployedCase(link, ZONES, "a follower's disk stalls", stalls, followerStall));
-    return List.of(new Stage("deployed", _ -> {}, yieldingToClients(launcher), cases));
+            new DeployedCase(link, ZONES, light.name(), warm, light));
+    return List.of(new Stage("deployed", _ -> {}, deployedOn(link), cases));
+  }
+
+  private static Launcher deployedOn(PeerLink link) {
+    return yieldingToClients(
+        (builder, server) -> withSlowDisks(link.connect(builder), server, ZONES.syncDelay));
+  }
+
+  /// Three members in three zones, of which one has a disk that stalls.
+  static List<Stage> stalls() throws IOException {
+    PeerLink link = new PeerLink();
+    BenchmarkCase ordinary = new OrdinaryLoadCase(ORDINARY);
+    BenchmarkCase leader = new DiskStallCase(ORDINARY, Cluster::leader);
+    BenchmarkCase follower = new DiskStallCase(ORDINARY, cluster -> cluster.followers().getFirst());
+    Schedule stalls = new Schedule(0, 3, 10);
+    List<BenchmarkCase> cases =
+        List.of(
+            new DeployedCase(link, ZONES, "no stall", new Schedule(60, 1, 10), ordinary),
+            new DeployedCase(link, ZONES, "the leader's disk stalls", stalls, leader),
+            new DeployedCase(link, ZONES, "a follower's disk stalls", stalls, follower));
+    return List.of(new Stage("stalls", _ -> {}, deployedOn(link), cases));
   }
 
   /// Three members that restart one after another at an ordinary load.
