@@ -1,15 +1,15 @@
 package io.kvorum.mvcc;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.mvcc.LatestRecordLookup.LatestRecord;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import io.kvorum.mvcc.rocks.ValueRef;
 import io.kvorum.mvcc.rocks.ValueTable;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -29,10 +29,7 @@ public final class Prefetch {
   private final List<Lookup> lookups = new ArrayList<>();
   private final AtomicInteger nextLookup = new AtomicInteger();
   private final AtomicLong valueBytes = new AtomicLong();
-
-  @SuppressWarnings("HashCollisions") // the caller limits the number of keys
-  private final Map<ByteString, Lookup> lookupByKey = new HashMap<>();
-
+  private final Map<byte[], Lookup> lookupByKey = new TreeMap<>(Arrays::compareUnsigned);
   private final Map<Long, Value> valueById = new ConcurrentHashMap<>();
 
   private static final class Lookup {
@@ -54,12 +51,10 @@ public final class Prefetch {
     this.store = store;
     this.readsValues = readsValues;
     for (ByteString key : keys) {
-      lookupByKey.computeIfAbsent(
-          key,
-          unused -> {
-            lookups.add(new Lookup(key.toByteArray()));
-            return lookups.getLast();
-          });
+      Lookup lookup = new Lookup(key.toByteArray());
+      if (lookupByKey.putIfAbsent(lookup.key, lookup) == null) {
+        lookups.add(lookup);
+      }
     }
   }
 
@@ -102,7 +97,7 @@ public final class Prefetch {
   }
 
   @Nullable Result find(byte[] key) {
-    Lookup lookup = lookupByKey.get(UnsafeByteOperations.unsafeWrap(key));
+    Lookup lookup = lookupByKey.get(key);
     return lookup == null ? null : lookup.result;
   }
 
