@@ -76,12 +76,19 @@ final class InvariantChecker {
       case VoteRequest _ -> checkVote(member, durable, term, member.id);
       case VoteReply(var response, _) when response == Response.GRANTED ->
           checkVote(member, durable, term, envelope.to());
+      case AppendReply.Matched(long index) when needsNoDurableTerm(member, index) -> {}
       case VoteReply _, AppendReply.Matched _, AppendReply.Conflict _ ->
           assertThat(durable.term())
               .as("%s was sent, but the durable state is %s", envelope, durable)
               .isGreaterThanOrEqualTo(term);
       default -> {}
     }
+  }
+
+  /// raft-H8: the acknowledgment is for a committed entry on the member's disk.
+  private boolean needsNoDurableTerm(ScriptedMember member, long index) {
+    EntryId entry = committed.get(index);
+    return member.options.appliesAhead() && entry != null && world.isDurable(member.id, entry);
   }
 
   private void checkVote(

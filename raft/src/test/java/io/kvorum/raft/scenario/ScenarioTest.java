@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /// Runs every scenario file (spec/raft.md §5).
 class ScenarioTest {
-  private static final int SCENARIOS = 62;
+  private static final int SCENARIOS = 63;
 
   static List<String> scenarios() throws IOException, URISyntaxException {
     try (Stream<Path> files = Files.list(directory())) {
