@@ -56,7 +56,7 @@ final class BlobGarbageCollector {
     long bytes = db.property(ColumnFamily.VALUE, "rocksdb.live-blob-file-size");
     long spareBytes = spareBytes(db);
     long minGarbageBytes = Math.clamp(spareBytes / FREE_SPACE_DIVISOR, 0, MIN_GARBAGE_BYTES);
-    if (garbageBytes(db) <= Math.max(minGarbageBytes, bytes * MAX_GARBAGE_RATIO)
+    if (garbageBytes(db) <= Math.max(minGarbageBytes, (long) (bytes * MAX_GARBAGE_RATIO))
         && files <= MAX_SMALL_FILES + bytes / MIN_AVERAGE_FILE_BYTES) {
       return false;
     }

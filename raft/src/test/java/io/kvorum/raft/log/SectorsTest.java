@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
@@ -60,6 +59,6 @@ class SectorsTest {
 
     int sectors = contents.capacity() / Sectors.BYTES;
     ByteBuffer read = Sectors.read(file, SALT, 0, sectors, new byte[contents.capacity()]);
-    assertThat(Arrays.copyOf(read.array(), read.limit())).isEqualTo(data);
+    assertThat(read.rewind()).isEqualTo(ByteBuffer.wrap(data));
   }
 }
