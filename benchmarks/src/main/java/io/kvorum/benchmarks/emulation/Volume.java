@@ -12,6 +12,10 @@ import org.jspecify.annotations.Nullable;
 /// An ext4 file system on a loop device, which can be as slow as a cloud volume. See
 /// `e2e/links/volume.go`. Requires root and FUSE. Not thread-safe.
 public final class Volume implements AutoCloseable {
+  public static final Limits STANDARD = new Limits(3_000, 125e6);
+  public static final Limits LARGE = new Limits(16_000, 1e9);
+  private static final String SIZE = "50g";
+
   private final Path root;
   private final Path image;
   private final Path emulatorMount;
@@ -22,12 +26,11 @@ public final class Volume implements AutoCloseable {
   public record Limits(int operationsPerSecond, double bytesPerSecond) {}
 
   /// Creates a sparse file system beside the directory `root`, but does not mount it.
-  public Volume(Path root, long bytes) throws IOException {
+  public Volume(Path root) throws IOException {
     this.root = root;
     this.image = root.resolveSibling("volume.img");
     this.emulatorMount = Files.createDirectory(root.resolveSibling("emulator"));
-    Processes.run(
-        "mkfs.ext4", "-q", "-E", "lazy_itable_init=0", image.toString(), (bytes >> 10) + "k");
+    Processes.run("mkfs.ext4", "-q", "-E", "lazy_itable_init=0", image.toString(), SIZE);
   }
 
   /// Mounts the file system anew, with nothing in the page cache. No process may be using it.

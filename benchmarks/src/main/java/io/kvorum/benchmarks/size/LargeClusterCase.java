@@ -6,6 +6,7 @@ import static io.kvorum.e2e.Polling.await;
 import io.grpc.StatusRuntimeException;
 import io.kvorum.benchmarks.DiskUsage;
 import io.kvorum.benchmarks.cluster.MaintenanceOps;
+import io.kvorum.benchmarks.emulation.Volume;
 import io.kvorum.benchmarks.kubernetes.ControlPlane;
 import io.kvorum.benchmarks.kubernetes.Shape;
 import io.kvorum.benchmarks.kubernetes.Stats;
@@ -26,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /// Takes three members with a large store through an operator's routine, under 4 MB/s of
@@ -62,8 +64,35 @@ record LargeClusterCase(double scale) implements SizeSuite.SizeCase {
     double size = scale * (contender == Contender.KVORUM ? GIGABYTES : ETCD_GIGABYTES);
     try (Machine machine = new Machine(contender)) {
       new Run(machine, size * 1e9, report.addColumn(contender, Contents.PODS.describe(size)))
-          .run(contender, Duration.ofMillis((long) (ABSENCE.toMillis() * scale)));
+          .run(contender, absence(scale));
     }
+  }
+
+  /// Measures only the absence, of a follower on a cloud volume.
+  record OnVolume(double scale) implements SizeSuite.SizeCase {
+    private static final double GIGABYTES = 10;
+
+    @Override
+    public String name() {
+      return "catch-up";
+    }
+
+    @Override
+    public void run(Contender contender, SizeReport report)
+        throws IOException, InterruptedException {
+      if (contender != Contender.KVORUM) {
+        return; // etcd fails within the limit, and reads nothing from the volume without one
+      }
+      double size = scale * GIGABYTES;
+      try (Machine machine = new Machine(contender)) {
+        new Run(machine, size * 1e9, report.addColumn(contender, Contents.PODS.describe(size)))
+            .runOnVolume(absence(scale));
+      }
+    }
+  }
+
+  private static Duration absence(double scale) {
+    return Duration.ofMillis((long) (ABSENCE.toMillis() * scale));
   }
 
   @FunctionalInterface
@@ -91,12 +120,32 @@ record LargeClusterCase(double scale) implements SizeSuite.SizeCase {
       this.column = column;
     }
 
-    void run(Contender contender, Duration absence) throws IOException, InterruptedException {
+    private void startTwoMembers() throws IOException, InterruptedException {
       ClusterMember first = cluster.start().member(0);
       ControlPlane.grow(first.endpoint(), Shape.small(0), shape);
       column.putMebibytes("data directory", DiskUsage.allocatedBytes(first.dataDirectory()));
       join(machine.addLearner(cluster));
+    }
 
+    void runOnVolume(Duration absence) throws IOException, InterruptedException {
+      startTwoMembers();
+      ClusterMember third = machine.addLearner(cluster);
+      try (Volume volume = new Volume(third.directory().resolve("disk"));
+          third) {
+        volume.mount(Optional.empty());
+        join(third);
+        third.stop();
+        volume.mount(Optional.of(Volume.STANDARD));
+        third.start();
+        try (ControlPlane load = startLoad(cluster.endpoints())) {
+          measure("nothing happens", load, () -> Thread.sleep(WARM_UP));
+          measureAbsence(third, absence, load);
+        }
+      }
+    }
+
+    void run(Contender contender, Duration absence) throws IOException, InterruptedException {
+      startTwoMembers();
       List<String> voters = cluster.endpoints();
       ClusterMember third = machine.addLearner(cluster);
       try (ThrottledProxy _ = putBehindSlowLink(third)) {

@@ -28,7 +28,8 @@ public record SizeSuite(double scale, Pattern nameFilter) {
             new GrowthCase("pods", Contents.PODS, scale),
             new VolumeCase(scale),
             new BackupCase(scale),
-            new LargeClusterCase(scale));
+            new LargeClusterCase(scale),
+            new LargeClusterCase.OnVolume(scale));
     for (SizeCase sizeCase : cases) {
       if (nameFilter.matcher(sizeCase.name()).find()) {
         Path file =

@@ -38,9 +38,6 @@ record VolumeCase(double scale) implements SizeSuite.SizeCase {
 
   private static final ValueGenerator STORED_VALUES = ValueGenerator.random(1_000);
   private static final ValueGenerator PUT_VALUES = ValueGenerator.random(256);
-  private static final long VOLUME_BYTES = 50L << 30;
-  private static final Volume.Limits STANDARD = new Volume.Limits(3_000, 125e6);
-  private static final Volume.Limits LARGE = new Volume.Limits(16_000, 1e9);
   private static final int CONNECTIONS = 8;
   private static final int CLIENTS = 64;
   private static final Duration WARM_UP = Duration.ofSeconds(12);
@@ -60,17 +57,17 @@ record VolumeCase(double scale) implements SizeSuite.SizeCase {
     String store = Contents.SMALL_KEYS.describe(size);
     try (Machine machine = new Machine(contender)) {
       ClusterMember member = machine.newCluster().member(0);
-      try (Volume volume = new Volume(member.directory().resolve("disk"), VOLUME_BYTES);
+      try (Volume volume = new Volume(member.directory().resolve("disk"));
           member) {
         Run run = new Run(member, volume, BenchmarkKeys.of((int) (size * 1e6)));
         Column local = report.addColumn(contender, store + ", this disk");
         run.fill(local);
         run.measureRequests(local);
 
-        run.moveTo(Optional.of(LARGE));
+        run.moveTo(Optional.of(Volume.LARGE));
         run.measureRequests(report.addColumn(contender, store + ", 16,000 IOPS"));
 
-        run.moveTo(Optional.of(STANDARD));
+        run.moveTo(Optional.of(Volume.STANDARD));
         Column standard = report.addColumn(contender, store + ", 3,000 IOPS");
         run.measureRequests(standard);
         if (contender == Contender.KVORUM) {
