@@ -26,7 +26,7 @@ public final class ApplyAheadFilter {
     release();
   }
 
-  /// @param index the last committed entry that the log has synced
+  /// Notes that the log has synced the committed entries up to `index`.
   public void onLogDurable(long index) {
     durableIndex = index;
     flushes.onLogDurable(index);
