@@ -33,13 +33,17 @@ import java.util.concurrent.CompletableFuture;
 record VolumeCase(double scale) implements SizeSuite.SizeCase {
   private static final double MILLION_KEYS = 10;
 
-  /// etcd's index of more keys does not fit into the memory.
-  private static final double ETCD_MILLION_KEYS = 1;
+  /// Within the memory limit, etcd stops responding before it has loaded a million such keys.
+  private static final double ETCD_MILLION_KEYS = 0.2;
 
   private static final ValueGenerator STORED_VALUES = ValueGenerator.random(1_000);
   private static final ValueGenerator PUT_VALUES = ValueGenerator.random(256);
   private static final int CONNECTIONS = 8;
   private static final int CLIENTS = 64;
+
+  /// A new JVM's compiler takes half a core for about this long.
+  private static final Duration WARM_UP_AFTER_START = Duration.ofSeconds(40);
+
   private static final Duration WARM_UP = Duration.ofSeconds(12);
   private static final Duration MEASUREMENT = Duration.ofSeconds(15);
 
@@ -107,14 +111,16 @@ record VolumeCase(double scale) implements SizeSuite.SizeCase {
 
     /// The puts come first, because they make the store's files overlap.
     void measureRequests(Column column) throws IOException, InterruptedException {
+      var _ = run(puts, plan(WARM_UP_AFTER_START));
       putsPerSecond = measure("puts", puts, column);
+      var _ = measure("gets", new RangeWorkload(keys, AccessPattern.KEY, 1, false), column);
+      var _ = measure("pages", new RangeWorkload(keys, AccessPattern.SPAN, 100, false), column);
+      var _ = run(puts, plan(WARM_UP)); // so that there is a log to replay
       member.kill();
       long startNanos = System.nanoTime();
       member.start();
       RevisionPoller.awaitLinearizableRead(member);
       column.putSecondsSince("from kill -9 to the first read", startNanos);
-      var _ = measure("gets", new RangeWorkload(keys, AccessPattern.KEY, 1, false), column);
-      var _ = measure("pages", new RangeWorkload(keys, AccessPattern.SPAN, 100, false), column);
     }
 
     private double measure(String name, Workload load, Column column)
@@ -141,6 +147,7 @@ record VolumeCase(double scale) implements SizeSuite.SizeCase {
     /// Each job begins with its measurement, or at the restart before it, and need not finish.
     void measureBackgroundWork(Path archive, Column column)
         throws IOException, InterruptedException {
+      warmUpAtHalfLoad();
       measureHalfLoad("nothing", column);
       var compaction = CompletableFuture.runAsync(() -> MaintenanceOps.compact(member));
       measureHalfLoad("a compaction", column);
@@ -164,7 +171,11 @@ record VolumeCase(double scale) implements SizeSuite.SizeCase {
     private void restart(String flag) throws IOException, InterruptedException {
       member.stop();
       member.restart(flag);
-      var _ = run(puts, plan(WARM_UP).withRate(putsPerSecond / 2));
+      warmUpAtHalfLoad();
+    }
+
+    private void warmUpAtHalfLoad() throws IOException, InterruptedException {
+      var _ = run(puts, plan(WARM_UP_AFTER_START).withRate(putsPerSecond / 2));
     }
 
     private void measureHalfLoad(String job, Column column)
