@@ -9,6 +9,7 @@ import io.kvorum.archive.ArchiveProvider;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.common.FileOperations;
 import io.kvorum.mvcc.rocks.ColumnFamily;
+import io.kvorum.mvcc.rocks.FlushGate;
 import io.kvorum.mvcc.rocks.MemoryEngine;
 import io.kvorum.mvcc.rocks.MemoryRows;
 import io.kvorum.mvcc.rocks.MetaTable;
@@ -59,6 +60,7 @@ final class Node {
   private final Supplier<Consumer<MemoryRows>> observers;
   private Optional<SimulatedProcess> process = Optional.empty();
   private Optional<KvorumServer> server = Optional.empty();
+  private FlushGate flushGate = new FlushGate();
   private ServerHooks hooks;
   private int holds;
   private Predicate<Throwable> isExpectedExit = _ -> false;
@@ -126,6 +128,11 @@ final class Node {
   /// Returns the Raft status, once the running process has served clients.
   Optional<RaftStatus> status() {
     return process().flatMap(_ -> server).map(running -> running.admin().status());
+  }
+
+  /// Returns the last entry that the serving process has both applied and synced, or 0.
+  long durablyAppliedIndex() {
+    return status().map(raft -> Math.min(raft.appliedIndex(), flushGate.logIndex())).orElse(0L);
   }
 
   /// Returns whether the disk holds a snapshot that no comparison has confirmed (raft-S12).
@@ -255,6 +262,11 @@ final class Node {
 
     EngineHooks(Consumer<MemoryRows> observer) {
       this.observer = observer;
+    }
+
+    @Override
+    public void onOpen(FlushGate flushes) {
+      flushGate = flushes;
     }
 
     @Override

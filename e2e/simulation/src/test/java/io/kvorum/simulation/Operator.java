@@ -9,7 +9,6 @@ import io.kvorum.mvcc.rocks.MemoryEngine;
 import io.kvorum.proto.etcd.ClusterGrpc;
 import io.kvorum.proto.etcd.MemberRemoveRequest;
 import io.kvorum.raft.membership.MemberId;
-import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.raft.peer.KnownPeers;
 import io.kvorum.simulation.check.AppliedHistory;
 import io.kvorum.simulation.machine.Scheduler;
@@ -210,11 +209,12 @@ final class Operator {
     }
   }
 
-  /// Keeps a member that has applied everything that any has, and lets the others join it anew.
+  /// Keeps a member whose disk has everything that any has applied. The others join it anew.
   private void forceNewCluster() {
     waitUntil(() ->
-        cluster.nodes().stream().anyMatch(node -> appliedIndex(node) >= history.appliedIndex()));
-    Node survivor = Collections.max(cluster.nodes(), comparingLong(Operator::appliedIndex));
+        cluster.nodes().stream()
+            .anyMatch(node -> node.durablyAppliedIndex() >= history.appliedIndex()));
+    Node survivor = Collections.max(cluster.nodes(), comparingLong(Node::durablyAppliedIndex));
     List<Node> others = cluster.nodes().stream().filter(node -> !node.equals(survivor)).toList();
     cluster.nodes().forEach(Node::hold);
     cluster.nodes().forEach(cluster::useJoin);
@@ -231,10 +231,6 @@ final class Operator {
       node.host().mount(new SimulatedDisk());
       node.release();
     }
-  }
-
-  private static long appliedIndex(Node node) {
-    return node.status().map(RaftStatus::appliedIndex).orElse(0L);
   }
 
   private static void swapDisk(Node victim, SimulatedDisk disk) {

@@ -35,6 +35,16 @@ public final class FlushGate {
     }
   }
 
+  /// Returns the last committed entry that the log is known to have stored durably.
+  public long logIndex() {
+    lock.lock();
+    try {
+      return logIndex;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /// Reports that the log will store nothing more.
   public void onLogStopped() {
     lock.lock();

@@ -54,6 +54,9 @@ public final class MemoryEngine implements StorageEngine {
   public interface Hooks {
     Hooks NONE = new Hooks() {};
 
+    /// Called when a database is opened.
+    default void onOpen(FlushGate flushes) {}
+
     /// Called before each read and write. It may block.
     default void onAccess() {}
 
@@ -84,6 +87,7 @@ public final class MemoryEngine implements StorageEngine {
     this.failureLatch = failureLatch;
     this.hooks = hooks;
     this.flushGate = flushGate;
+    hooks.onOpen(flushGate);
     this.rows = load(directory);
     this.durableRows = rows;
     long bytes = 0;
