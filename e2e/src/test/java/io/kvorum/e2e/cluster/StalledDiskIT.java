@@ -150,6 +150,7 @@ class StalledDiskIT {
                   .hasMessage("UNAVAILABLE: there is no connection available"));
       assertThatThrownBy(() -> stalled.kv().range(get)).hasMessageEndingWith("no leader");
       var _ = stalled.kv().range(get.toBuilder().setSerializable(true).build());
+      await("the reason").until(() -> stalled.countLogLines("sending clients to other") > 0);
 
       syncs.heal();
       await("a put").ignoreExceptions().until(() -> stalled.kv().put(put).hasHeader());
