@@ -4,6 +4,7 @@ import static io.kvorum.e2e.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.client.core.RpcClient;
 import io.kvorum.e2e.OptionalProgram;
 import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.DoctorRequest;
@@ -58,6 +59,9 @@ class DoctorFaultsIT {
 
       syncs.delay(Duration.ofMinutes(10));
       writeUntilFound(leader, learner, "The disk of sick is stalled");
+      try (RpcClient client = RpcClient.of("http://" + leader.endpoint())) {
+        var _ = client.auth().addUser("user", "secret").get(); // is not applied ahead of the log
+      }
       writeUntilFound(leader, learner, "sick is more than 5 seconds behind");
 
       learner.pause();
