@@ -15,6 +15,7 @@ import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.TxnRequest;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -121,6 +122,22 @@ class SlowRequestLogIT {
 
     assertLogged("request stats", "compare:<target:VALUE key:\"k\" value_size:6>", "value_size:7");
     assertThat(lines).noneMatch(line -> line.contains("secret") || line.length() > 3_000);
+  }
+
+  @Test
+  void everyCallIsSlow_allAreCounted_butAHundredAreLoggedInTenSeconds() throws Exception {
+    long startNanos = System.nanoTime();
+    for (int i = 0; i < 500; i++) {
+      var _ = member.readAll(0);
+    }
+
+    eventually(() ->
+        assertThat(member.metric("etcd_server_slow_apply_total")).isGreaterThanOrEqualTo(500));
+    long intervals = 2 + Duration.ofNanos(System.nanoTime() - startNanos).toSeconds() / 10;
+    for (String message : List.of("request stats", "apply request took too long")) {
+      assertThat(lines.stream().filter(line -> line.startsWith(message)).count())
+          .isBetween(100L, 100 * intervals);
+    }
   }
 
   @Test

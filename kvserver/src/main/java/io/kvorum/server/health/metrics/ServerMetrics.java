@@ -50,7 +50,7 @@ public final class ServerMetrics {
       LongSupplier nanoClock) {
     this.health = new HealthRecorder(actions, nanoClock);
     this.storage = new StorageMetrics(meters, health);
-    SlowRequestLog slowRequests = new SlowRequestLog(meters, config);
+    SlowRequestLog slowRequests = new SlowRequestLog(meters, config, nanoClock);
     this.applyMetrics = new ApplyMetrics(meters, slowRequests);
     this.calls = new CallMetrics(meters, config, health, slowRequests);
     this.requests = new RequestMetrics(meters, nanoClock);

@@ -10,19 +10,25 @@ import io.kvorum.server.pipeline.CallRecorder.CallDetails;
 import io.micrometer.core.instrument.Counter;
 import java.time.Duration;
 import java.util.Locale;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Logs slow commands and calls with etcd's messages and fields, which log analyzers read
-/// (spec/operations.md). Thread-safe.
+/// (spec/operations.md). Each message has a [LogBudget], because a member on which everything is
+/// slow has no time to describe it all. Thread-safe.
 final class SlowRequestLog {
   private static final Logger LOG = LoggerFactory.getLogger(SlowRequestLog.class);
 
   private final Duration applyThreshold;
   private final long callThresholdNanos;
   private final Counter slowApplies;
+  private final LogBudget applyLines;
+  private final LogBudget callLines;
 
-  SlowRequestLog(Meters meters, MemberConfig config) {
+  SlowRequestLog(Meters meters, MemberConfig config, LongSupplier nanoClock) {
+    this.applyLines = new LogBudget(nanoClock);
+    this.callLines = new LogBudget(nanoClock);
     this.applyThreshold = config.get(WARNING_APPLY_DURATION);
     this.callThresholdNanos = config.get(WARNING_UNARY_REQUEST_DURATION).toNanos();
     this.slowApplies =
@@ -30,7 +36,7 @@ final class SlowRequestLog {
   }
 
   void onCommand(LogCommand command, long nanos) {
-    if (nanos > applyThreshold.toNanos()) {
+    if (nanos > applyThreshold.toNanos() && countSlowApply()) {
       logApply(nanos, "", describe(command), "");
     }
   }
@@ -52,13 +58,15 @@ final class SlowRequestLog {
       return; // an overload would flood the log
     }
     long readNanos = Math.min(nanos, call.responseNanos());
-    if (readNanos > applyThreshold.toNanos() && call.request() instanceof RangeRequest range) {
+    if (readNanos > applyThreshold.toNanos()
+        && call.request() instanceof RangeRequest range
+        && countSlowApply()) {
       String response =
           "range_response_count:" + call.responseKeyValues() + " size:" + call.responseBytes();
       logApply(
           readNanos, "read-only range ", RequestText.of(range), code.equals("OK") ? response : "");
     }
-    if (nanos > callThresholdNanos) {
+    if (nanos > callThresholdNanos && callLines.tryAcquire()) {
       LOG.atWarn()
           .addKeyValue("time spent", Duration.ofNanos(nanos))
           .addKeyValue("remote", call.remote())
@@ -70,8 +78,13 @@ final class SlowRequestLog {
     }
   }
 
-  private void logApply(long nanos, String prefix, String request, String response) {
+  /// Counts a slow apply, and returns whether to log it.
+  private boolean countSlowApply() {
     slowApplies.increment();
+    return applyLines.tryAcquire();
+  }
+
+  private void logApply(long nanos, String prefix, String request, String response) {
     LOG.atWarn()
         .addKeyValue("took", Duration.ofNanos(nanos))
         .addKeyValue("expected-duration", applyThreshold)
