@@ -24,6 +24,7 @@ import io.kvorum.server.lifecycle.Lifecycle;
 import io.kvorum.server.member.ClientEndpoint;
 import io.kvorum.server.member.MemberResources;
 import io.kvorum.server.member.StartupException;
+import io.kvorum.server.member.WarmUpLoad;
 import io.kvorum.server.member.bootstrap.BootstrapGuard;
 import io.kvorum.server.pipeline.TracingInterceptor;
 import io.kvorum.server.recovery.Supervisor;
@@ -42,9 +43,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -73,6 +76,9 @@ public final class KvorumServer implements AutoCloseable {
   final boolean isStandalone;
   final List<Feature> features;
 
+  /// The first member to start takes it, because later ones find the JVM warm.
+  final AtomicReference<@Nullable WarmUpLoad> warmUpLoad;
+
   /// One for each of the features, in their order.
   final List<ServerExtension> extensions;
 
@@ -97,6 +103,7 @@ public final class KvorumServer implements AutoCloseable {
     this.config = MemberConfig.of(builder.settings, url -> Builder.assignPort(url, ports));
     this.hooks = builder.hooks;
     this.isStandalone = builder.isStandalone;
+    this.warmUpLoad = new AtomicReference<>(builder.warmUpLoad);
     this.features = List.copyOf(builder.features);
     this.extensions = builder.features.stream().map(it -> it.configure(builder.settings)).toList();
     this.comparedSettings =
@@ -256,6 +263,7 @@ public final class KvorumServer implements AutoCloseable {
     private ServerHooks hooks = ServerHooks.NONE;
     private List<Feature> features = List.of();
     private boolean isStandalone;
+    private @Nullable WarmUpLoad warmUpLoad;
 
     private Builder(SettingValues settings) {
       this.settings = settings;
@@ -341,6 +349,14 @@ public final class KvorumServer implements AutoCloseable {
     @CanIgnoreReturnValue
     public Builder standalone() {
       isStandalone = true;
+      return this;
+    }
+
+    /// Sets the load with which a member of a busy cluster warms up before it serves (decision 36).
+    /// Intended for `kvorum server`. Default: none.
+    @CanIgnoreReturnValue
+    public Builder warmUp(WarmUpLoad load) {
+      warmUpLoad = requireNonNull(load);
       return this;
     }
 

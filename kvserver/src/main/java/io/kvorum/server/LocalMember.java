@@ -10,6 +10,7 @@ import static io.kvorum.server.config.KvorumSettings.AUTO_DISARM_NOSPACE;
 import static io.kvorum.server.config.KvorumSettings.BOOTSTRAP_MARKER;
 import static io.kvorum.server.config.KvorumSettings.ETCD_VERSION;
 import static io.kvorum.server.config.KvorumSettings.RESERVE_DISK_SPACE;
+import static io.kvorum.server.config.KvorumSettings.WARM_UP_TIMEOUT;
 import static io.kvorum.server.config.SecuritySettings.CLIENT_CERT_AUTH;
 import static io.kvorum.server.member.MemberThreads.SLOW_TICK_MILLIS;
 import static io.kvorum.server.member.MemberThreads.TICK_MILLIS;
@@ -72,6 +73,8 @@ import io.kvorum.server.member.AttributePublisher;
 import io.kvorum.server.member.MemberResources;
 import io.kvorum.server.member.MemberThreads;
 import io.kvorum.server.member.StartupException;
+import io.kvorum.server.member.WarmUp;
+import io.kvorum.server.member.WarmUpLoad;
 import io.kvorum.server.member.bootstrap.BootstrapGuard;
 import io.kvorum.server.member.bootstrap.Bootstrapper;
 import io.kvorum.server.member.bootstrap.StartupProgressLogger;
@@ -103,7 +106,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// ```
 /// constructor   files, threads, the Replica, and the services for leases, health and integrity
-/// start         the ClientApi and the features; then replay, connect, catch up, check, and serve
+/// start         the ClientApi and the features; then replay, connect, catch up, check, warm up
 /// ```
 ///
 /// Components are closed in reverse order, including when startup fails partway. An application can
@@ -329,6 +332,7 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
             replica.transfers(),
             replica.snapshots()::incoming,
             diskGuard::rejectsGrowth,
+            server.clients::clientHosts,
             report -> {
               report.getHistoryBuilder().setUndoWindow(trimmer.report());
               report.addAllRejections(replica.peers().rejections());
@@ -447,7 +451,32 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
     }
     extensions.forEach(MemberExtension::start);
     scheduleMaintenance();
-    server.clients.onReady();
+    warmUpAndServe();
+  }
+
+  private void warmUpAndServe() throws StartupException {
+    WarmUpLoad load = server.warmUpLoad.getAndSet(null);
+    if (load == null || config.get(WARM_UP_TIMEOUT).isZero()) {
+      server.clients.onReady();
+      return;
+    }
+    Path directory = storage.tempDirectory().resolve("warm-up");
+    try {
+      WarmUp.runThenServe(
+          new WarmUp.Sources(
+              server.lifecycle,
+              server.clients,
+              monitor.reporter(),
+              replica::isLeader,
+              replica.transfers(),
+              CLOCK),
+          () -> load.start(config, store.auth(AuthState::of).isEnabled(), directory),
+          config.get(WARM_UP_TIMEOUT));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new StartupException("interrupted while warming up", e);
+    }
+    resources.checkNotFailed();
   }
 
   private ReadinessInterceptor newReadinessInterceptor() throws IOException {

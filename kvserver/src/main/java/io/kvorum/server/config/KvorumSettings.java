@@ -154,6 +154,14 @@ public final class KvorumSettings {
           "0",
           NOT_COMPARED,
           "A leader transfers leadership to a healthy voting member with a higher priority.");
+  public static final Setting<Duration> WARM_UP_TIMEOUT =
+      ROWS.add(
+          "warm-up-timeout",
+          DURATION.nonNegative(),
+          "30s",
+          NOT_COMPARED,
+          "Longest time for which a starting member of a busy cluster warms up while the others"
+              + " serve the clients. 0 disables that. An embedded member never warms up.");
   public static final Setting<Integer> MAX_KEY_BYTES =
       ROWS.add(
           "max-key-bytes",

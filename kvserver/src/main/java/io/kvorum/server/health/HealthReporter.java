@@ -38,14 +38,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /// Builds this member's health report from state in memory, and collects the reports of all
 /// members. It responds to peers even while this member is still starting. Thread-safe.
 public final class HealthReporter {
-  /// Host names are not resolved, so any other name counts as reachable from other machines.
-  private static final Pattern LOOPBACK =
-      Pattern.compile("(?i)localhost|127(\\.\\d+){3}|\\[?::1]?");
+  /// Keeps a report small. A client that is left out ends a warm-up, which is safe.
+  private static final int MAX_CLIENT_HOSTS = 10_000;
 
   private final MemberConfig config;
   private final Sources sources;
@@ -69,6 +68,7 @@ public final class HealthReporter {
       LeadershipTransferManager transfers,
       Supplier<Optional<SnapshotProgress>> incomingSnapshot,
       BooleanSupplier rejectsGrowth,
+      Supplier<Stream<String>> clientHosts,
       Consumer<HealthReport.Builder> others,
       InstantSource clock) {}
 
@@ -87,7 +87,7 @@ public final class HealthReporter {
             "Health",
             HealthReportRequest.parser(),
             HealthReport.parser(),
-            request -> completedFuture(request.getBrief() ? briefReport() : report()));
+            request -> completedFuture(respond(request)));
     this.collection =
         new SingleFlight<>(() ->
             callAll(HealthReportRequest.getDefaultInstance())
@@ -96,7 +96,7 @@ public final class HealthReporter {
 
   /// Called a few times per second, on the `clock` thread.
   public void tick(long nowNanos) {
-    progress.sampleCommitIndex(nowNanos, sources.raft().get().commitIndex());
+    progress.sample(nowNanos, sources.raft().get().commitIndex(), recorder.requests());
     progress.sampleCompactedRevision(nowNanos, sources.store().compactedRevision());
   }
 
@@ -114,6 +114,22 @@ public final class HealthReporter {
   /// of their disks.
   CompletableFuture<ClusterReport> collectBrief() {
     return callAll(HealthReportRequest.newBuilder().setBrief(true).build());
+  }
+
+  /// Like [#collectBrief], and also asks where their clients are, and how busy.
+  public CompletableFuture<ClusterReport> collectWithClients() {
+    return callAll(HealthReportRequest.newBuilder().setBrief(true).setWithClients(true).build());
+  }
+
+  private HealthReport respond(HealthReportRequest request) {
+    HealthReport report = request.getBrief() ? briefReport() : report();
+    return request.getWithClients()
+        ? report.toBuilder()
+            .addAllClientHosts(
+                sources.clientHosts().get().distinct().limit(MAX_CLIENT_HOSTS).toList())
+            .setRequestsPerSecond(progress.requestsPerSecond())
+            .build()
+        : report;
   }
 
   private CompletableFuture<ClusterReport> callAll(HealthReportRequest request) {
@@ -276,7 +292,7 @@ public final class HealthReporter {
   private static HealthReport.Listener.Builder listener(ListenUrl url, MemberConfig.TlsConfig tls) {
     return HealthReport.Listener.newBuilder()
         .setUrl(url.toString())
-        .setExposed(!url.scheme().isUnixSocket() && !LOOPBACK.matcher(url.host()).matches())
+        .setExposed(!url.isLocal())
         .setTls(url.scheme().usesTls())
         .setMutualTls(url.scheme().usesTls() && tls.trust().requireClientCert());
   }

@@ -4,8 +4,8 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/// Samples the commit index and the compacted revision, so that a report can tell how they have
-/// moved. Written by the `clock` thread; read by any thread.
+/// Samples the commit index, the number of requests, and the compacted revision, so that a report
+/// can tell how they have moved. Written by the `clock` thread; read by any thread.
 public final class ProgressSampler {
   /// How long a healthy member may take to apply a committed entry.
   public static final Duration MAX_APPLY_DELAY = Duration.ofSeconds(5);
@@ -15,19 +15,21 @@ public final class ProgressSampler {
   private long compactedRevision;
   private volatile long compactionNanos;
   private volatile long earlierCommitIndex;
+  private volatile long requestsPerSecond;
 
-  private record Sample(long timeNanos, long commitIndex) {}
+  private record Sample(long timeNanos, long commitIndex, long requests) {}
 
   ProgressSampler(long startNanos, long compactedRevision) {
     this.compactionNanos = startNanos;
     this.compactedRevision = compactedRevision;
   }
 
-  void sampleCommitIndex(long nowNanos, long commitIndex) {
-    samples.addLast(new Sample(nowNanos, commitIndex));
+  void sample(long nowNanos, long commitIndex, long requests) {
+    samples.addLast(new Sample(nowNanos, commitIndex, requests));
     while (nowNanos - samples.getFirst().timeNanos() >= MAX_APPLY_DELAY.toNanos()) {
       earlierCommitIndex = samples.removeFirst().commitIndex();
     }
+    requestsPerSecond = (requests - samples.getFirst().requests()) / MAX_APPLY_DELAY.toSeconds();
   }
 
   void sampleCompactedRevision(long nowNanos, long revision) {
@@ -40,6 +42,11 @@ public final class ProgressSampler {
   /// Returns an index that was already committed [#MAX_APPLY_DELAY] ago.
   long earlierCommitIndex() {
     return earlierCommitIndex;
+  }
+
+  /// Returns the average over the last [#MAX_APPLY_DELAY].
+  long requestsPerSecond() {
+    return requestsPerSecond;
   }
 
   /// Returns when the compacted revision last changed, or else when the member started.

@@ -98,6 +98,9 @@ public sealed interface LifecycleEvent {
   /// The member has caught up, and verifies its data before it serves clients.
   record CheckStarted(String detail) implements LifecycleEvent {}
 
+  /// The member has caught up, and warms up before it serves clients.
+  record WarmUpStarted() implements LifecycleEvent {}
+
   /// The member can serve clients.
   record Ready() implements LifecycleEvent {}
 

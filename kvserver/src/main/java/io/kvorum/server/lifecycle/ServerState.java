@@ -13,6 +13,7 @@ import io.kvorum.server.lifecycle.LifecycleEvent.Recovered;
 import io.kvorum.server.lifecycle.LifecycleEvent.RepairLimitReached;
 import io.kvorum.server.lifecycle.LifecycleEvent.StepStarted;
 import io.kvorum.server.lifecycle.LifecycleEvent.StopRequested;
+import io.kvorum.server.lifecycle.LifecycleEvent.WarmUpStarted;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
@@ -44,6 +45,10 @@ public sealed interface ServerState {
 
   /// Too many voters reject its data directory, for these reasons.
   record Rejected(List<String> reasons) implements ServerState {}
+
+  /// It could serve, but leaves the clients to the other members until the JIT has compiled its
+  /// request paths (decision 36).
+  record WarmingUp() implements ServerState {}
 
   /// It serves clients. It remains in this state if it loses its quorum, as etcd does.
   record Serving() implements ServerState {}
@@ -84,7 +89,8 @@ public sealed interface ServerState {
       case DirectoryChanged() -> this instanceof Removed ? this : initial();
       case RaftProgress progress -> isStarting() ? observe(progress) : this;
       case CheckStarted(var detail) -> isStarting() ? new Checking(detail) : this;
-      case Ready() -> isStarting() ? new Serving() : this;
+      case WarmUpStarted() -> isStarting() ? new WarmingUp() : this;
+      case Ready() -> isStarting() || this instanceof WarmingUp ? new Serving() : this;
       case MemberFailed failure -> afterFailure(failure);
       case RepairLimitReached(var detail) ->
           this instanceof Repairing ? new Repairing(detail, true) : this;
@@ -181,6 +187,7 @@ public sealed interface ServerState {
           "waiting for a quorum: " + progress.summary() + progress.obstacles();
       case Rejected(var reasons) ->
           "rejected by its peers: " + String.join("; ", reasons) + "; " + Remedies.CHOOSE_DATA;
+      case WarmingUp() -> "warming up, while the other members serve the clients";
       case Serving() -> "serving";
       case Repairing(var detail, var isAtLimit) -> join("repairing its damaged store", detail);
       case Replacing(var detail, var isAtLimit) ->

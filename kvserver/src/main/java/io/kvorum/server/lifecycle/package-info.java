@@ -12,8 +12,9 @@
 ///        └───────────────────────────── stale ────────────────────────────────▲
 /// ```
 ///
-/// These are the usual paths. Damage or staleness can be found in any state up to `Serving`, and
-/// any state can end in `Removed`, `Failed`, or `Stopping`.
+/// These are the usual paths. In a busy cluster, `WarmingUp` comes before `Serving`. Damage or
+/// staleness can be found in any state up to `Serving`, and any state can end in `Removed`,
+/// `Failed`, or `Stopping`.
 @NullMarked
 package io.kvorum.server.lifecycle;
 

@@ -12,6 +12,8 @@ import io.kvorum.server.lifecycle.Lifecycle;
 import io.kvorum.server.lifecycle.LifecycleEvent;
 import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.transport.grpc.ClientPort;
+import io.kvorum.server.transport.net.ConnectionAdmitter;
+import io.kvorum.server.transport.net.HttpExchange;
 import io.kvorum.server.transport.net.ListenerSpec;
 import io.kvorum.server.transport.net.NettyEventLoops;
 import io.kvorum.server.transport.net.PortLimits;
@@ -24,8 +26,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,6 +46,7 @@ public final class ClientEndpoint implements AutoCloseable {
   private final HttpEndpoints http;
   private final ClientPort port;
   private volatile boolean isAttached;
+  private volatile Consumer<String> clientListener = host -> {};
 
   /// @param sites receives an executor on which the sites can block
   /// @throws IOException if a client URL or a certificate is unusable; nothing is left open
@@ -97,8 +102,34 @@ public final class ClientEndpoint implements AutoCloseable {
         PortLimits.of(config),
         loops,
         tls,
-        ListenerSpec.of(config.listeners(), grpc, this::acceptsGrpc, http, http.forMetricsUrl()),
+        ListenerSpec.of(
+            config.listeners(),
+            grpc,
+            this::acceptsGrpc,
+            host -> clientListener.accept(host),
+            this::handleHttp,
+            http.forMetricsUrl()),
         hook);
+  }
+
+  private void handleHttp(HttpExchange exchange) {
+    if (Gateway.handles(exchange.request().path())) {
+      clientListener.accept(exchange.account().connection().activity().host());
+    }
+    http.handle(exchange);
+  }
+
+  /// Sets who is told the address of each client that opens a gRPC connection or calls the JSON
+  /// gateway. It runs on an event loop, before the state decides whether the client is served.
+  void setClientListener(Consumer<String> listener) {
+    clientListener = listener;
+  }
+
+  /// Returns the IP address of each open connection.
+  public Stream<String> clientHosts() {
+    return port.ledger().connections().stream()
+        .map(connection -> connection.activity().host())
+        .filter(host -> !host.equals(ConnectionAdmitter.UNIX_ADDRESS));
   }
 
   /// A connected client sends its calls here instead of to another member, so gRPC connections are

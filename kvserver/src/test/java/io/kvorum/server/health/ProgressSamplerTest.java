@@ -15,7 +15,7 @@ class ProgressSamplerTest {
   @Test
   void steadyCommits_sampled_earlierIndexIsFiveSecondsOld() {
     for (int second = 1; second <= 8; second++) {
-      sampler.sampleCommitIndex(atSecond(second), 100L * second);
+      sampler.sample(atSecond(second), 100L * second, 0);
     }
 
     assertThat(sampler.earlierCommitIndex()).isEqualTo(300);

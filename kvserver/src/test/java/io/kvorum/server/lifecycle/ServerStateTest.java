@@ -39,6 +39,7 @@ class ServerStateTest {
           led(5_000),
           rejected(),
           new CheckStarted("check"),
+          new LifecycleEvent.WarmUpStarted(),
           new Ready(),
           DAMAGE,
           LOST_LOG,

@@ -134,7 +134,12 @@ public record ListenUrl(Scheme scheme, String host, int port, String value)
 
   /// Returns whether only this machine can connect to the URL. Names are not resolved.
   public boolean isLocal() {
-    return scheme.isUnixSocket() || host.matches("localhost|127(\\.[0-9]+){3}|::1");
+    return scheme.isUnixSocket() || isLoopback(host);
+  }
+
+  /// Returns whether `host` is `localhost` or a loopback address.
+  public static boolean isLoopback(String host) {
+    return host.matches("(?i)localhost|127(\\.[0-9]+){3}|::1");
   }
 
   /// Returns `host:port`, or the path of a Unix domain socket.

@@ -5,6 +5,7 @@ import io.grpc.netty.InternalProtocolNegotiationEvent;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.ProtocolNegotiationEvent;
+import io.kvorum.server.admission.ConnectionAccount;
 import io.kvorum.server.admission.FairExecutor;
 import io.kvorum.server.admission.Refusals;
 import io.kvorum.server.transport.net.ConnectionAdmitter;
@@ -159,14 +160,18 @@ record HttpProtocolNegotiator(
           return;
         }
       }
-      if (prefixLength == HTTP_2_PREFIX.length && !defaultContext.handler().acceptsHttp2()) {
+      if (prefixLength < HTTP_2_PREFIX.length) {
+        return;
+      }
+      ConnectionAccount account = ConnectionAdmitter.getAccount(context.channel());
+      defaultContext.handler().onHttp2Preface(account.activity().host());
+      if (!defaultContext.handler().acceptsHttp2()) {
         in.skipBytes(in.readableBytes());
         LingeringCloseHandler.closeNow(context.channel());
-      } else if (prefixLength == HTTP_2_PREFIX.length
-          && ConnectionAdmitter.getAccount(context.channel()).mustBackOff()) {
+      } else if (account.mustBackOff()) {
         in.skipBytes(in.readableBytes());
         ConnectionAdmitter.refuse(context.channel(), Refusals.Reason.CONNECTIONS);
-      } else if (prefixLength == HTTP_2_PREFIX.length) {
+      } else {
         switchToHttp2(context);
       }
     }

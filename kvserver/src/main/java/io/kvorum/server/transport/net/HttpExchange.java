@@ -58,6 +58,10 @@ public final class HttpExchange {
     default boolean acceptsHttp2() {
       return true;
     }
+
+    /// Called when a client at the address `host` begins to speak HTTP/2, before [#acceptsHttp2]
+    /// decides about its connection.
+    default void onHttp2Preface(String host) {}
   }
 
   /// State shared by all exchanges on a listener.

@@ -1,0 +1,244 @@
+package io.kvorum.server;
+
+import static io.kvorum.server.RunningMember.eventually;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.grpc.Attributes;
+import io.grpc.ManagedChannel;
+import io.grpc.StatusRuntimeException;
+import io.grpc.netty.NettyChannelBuilder;
+import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.MaintenanceGrpc;
+import io.kvorum.proto.etcd.MoveLeaderRequest;
+import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.server.member.WarmUpLoad;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Restarts a member of a busy cluster, with a load that ends only when the test says so (decision
+/// 36). The cluster's regular clients are at 127.0.0.1.
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@SuppressWarnings("NullAway.Init") // initialized by start
+class WarmUpIT {
+  private static final String OTHER_HOST = "127.0.0.2";
+  private static final String WARMING_UP = "503 [-]state failed: the member is warming up";
+  private static final RangeRequest GET =
+      RangeRequest.newBuilder().setKey(RunningMember.bytes("key")).build();
+
+  private List<RunningMember> members;
+  private RunningMember leader;
+  private RunningMember follower;
+  private RunningMember restarted;
+  private long restartedId;
+
+  private static final class ManualLoad implements WarmUpLoad.Run {
+    final CompletableFuture<Void> finished = new CompletableFuture<>();
+    volatile boolean isClosed;
+
+    @Override
+    public CompletableFuture<Void> finished() {
+      return finished;
+    }
+
+    @Override
+    public void close() {
+      isClosed = true;
+    }
+  }
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    members = RunningMember.cluster(directory, 3, it -> it.set("unsafe-no-fsync", "true"));
+    leader = members.get(0);
+    follower = members.get(1);
+    restarted = members.get(2);
+    restartedId = restarted.id();
+  }
+
+  @AfterAll
+  void stop() {
+    members.forEach(RunningMember::close);
+  }
+
+  /// Restarts the third member, and keeps the leader busy until the load has started.
+  private ManualLoad restart(String timeout) throws Exception {
+    leader.becomeLeader();
+    restarted.stop();
+    RangeRequest get = GET.toBuilder().setSerializable(true).build();
+    for (int i = 0; i < 500; i++) {
+      var _ = leader.kv().range(get);
+    }
+    var started = new CompletableFuture<ManualLoad>().orTimeout(1, TimeUnit.MINUTES);
+    WarmUpLoad load =
+        (_, _, _) -> {
+          started.complete(new ManualLoad());
+          return Optional.of(started.join());
+        };
+    restarted.launch(it -> it.set("warm-up-timeout", timeout).warmUp(load));
+    while (!started.isDone()) {
+      var _ = leader.kv().range(get);
+    }
+    return started.join();
+  }
+
+  private ManualLoad restartAndAwaitWarmUp() throws Exception {
+    ManualLoad load = restart("1h");
+    eventually(() -> assertThat(restarted.getWithStatus("/readyz")).startsWith(WARMING_UP));
+    return load;
+  }
+
+  private void assertServes(ManualLoad load) throws Exception {
+    var _ = restarted.server();
+    assertThat(restarted.metric("kvorum_server_state{state=\"serving\"}")).isOne();
+    assertThat(load.isClosed).isTrue();
+  }
+
+  @Test
+  void warmingUp_isLiveButRefusesClientsThatTheOthersServe_untilItIsWarm() throws Exception {
+    ManualLoad load = restartAndAwaitWarmUp();
+
+    assertThat(restarted.getWithStatus("/livez")).startsWith("200");
+    assertThatThrownBy(() -> restarted.kv().range(GET)).isInstanceOf(StatusRuntimeException.class);
+    assertThat(restarted.post("/v3/kv/put", "{\"key\":\"YQ==\"}").statusCode()).isEqualTo(503);
+    assertThat(restarted.getWithStatus("/readyz")).startsWith(WARMING_UP);
+
+    load.finished.complete(null);
+    assertServes(load);
+  }
+
+  @Test
+  void warmingUp_isElected_handsOverAndGoesOn() throws Exception {
+    ManualLoad load = restartAndAwaitWarmUp();
+    long term = leader.status().getRaftTerm();
+
+    var _ =
+        MaintenanceGrpc.newBlockingStub(leader.channel())
+            .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(restartedId).build());
+
+    eventually(() -> {
+      assertThat(leader.status().getRaftTerm()).isGreaterThan(term + 1);
+      assertThat(leader.status().getLeader()).isIn(leader.id(), follower.id());
+    });
+    assertThat(restarted.getWithStatus("/readyz")).startsWith(WARMING_UP);
+    load.finished.complete(null);
+    assertServes(load);
+  }
+
+  /// The remaining member can be elected, and can commit, only with the vote of the one that warms
+  /// up.
+  @Test
+  void warmingUp_theLeaderCrashes_votesAndServes() throws Exception {
+    ManualLoad load = restartAndAwaitWarmUp();
+
+    leader.server().admin().crash();
+    try {
+      assertServes(load);
+      eventually(() -> assertThat(follower.put("key", "value")).isPositive());
+    } finally {
+      leader.stop();
+      leader.launch();
+      var _ = leader.server();
+    }
+  }
+
+  @Test
+  void warmingUp_grpcClientOfNoOtherMember_isServedOnItsFirstConnection() throws Exception {
+    ManualLoad load = restartAndAwaitWarmUp();
+    ManagedChannel channel =
+        NettyChannelBuilder.forTarget(restarted.endpoint())
+            .usePlaintext()
+            .localSocketPicker(
+                new NettyChannelBuilder.LocalSocketPicker() {
+                  @Override
+                  public SocketAddress createSocketAddress(
+                      SocketAddress remote, Attributes attributes) {
+                    return new InetSocketAddress(OTHER_HOST, 0);
+                  }
+                })
+            .build();
+    try {
+      var kv = KVGrpc.newBlockingStub(channel).withDeadlineAfter(Duration.ofMinutes(1));
+      assertThat(kv.range(GET).getHeader().getMemberId()).isEqualTo(restartedId);
+    } finally {
+      channel.shutdownNow();
+    }
+    assertServes(load);
+  }
+
+  @Test
+  void warmingUp_gatewayClientOfNoOtherMember_isServed_butAProbeChangesNothing() throws Exception {
+    ManualLoad load = restartAndAwaitWarmUp();
+
+    assertThat(sendFromOtherHost("GET /readyz", "")).contains(" 503 ", "warming up");
+    assertThat(sendFromOtherHost("POST /v3/kv/range", "{\"key\":\"YQ==\"}")).contains(" 200 ");
+
+    assertServes(load);
+  }
+
+  private String sendFromOtherHost(String requestLine, String body) throws IOException {
+    try (Socket socket =
+        new Socket(
+            InetAddress.getLoopbackAddress(),
+            restarted.embedded().clientPort(),
+            InetAddress.getByName(OTHER_HOST),
+            0)) {
+      String request =
+          "%s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
+              .formatted(requestLine, restarted.endpoint(), body.length(), body);
+      socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+    }
+  }
+
+  @Test
+  void loadNeverEnds_timeoutPasses_serves() throws Exception {
+    assertServes(restart("100ms"));
+  }
+
+  @Test
+  void loadFails_serves() throws Exception {
+    ManualLoad load = restartAndAwaitWarmUp();
+
+    load.finished.completeExceptionally(new IOException("no such program"));
+
+    assertServes(load);
+  }
+
+  @Test
+  void loneMemberOrNewCluster_starts_doesNotWarmUp(@TempDir Path directory) throws Exception {
+    WarmUpLoad forbidden =
+        (_, _, _) -> {
+          throw new AssertionError("warming up");
+        };
+    for (int size : List.of(1, 3)) {
+      List<RunningMember> others =
+          RunningMember.cluster(
+              directory.resolve("of" + size),
+              size,
+              it -> it.set("unsafe-no-fsync", "true").warmUp(forbidden));
+      try {
+        others.getLast().stop();
+        others.getLast().launch(); // nor does a member of a quiet cluster
+        assertThat(others.getLast().server().admin().status().leader()).isPresent();
+      } finally {
+        others.forEach(RunningMember::close);
+      }
+    }
+  }
+}
