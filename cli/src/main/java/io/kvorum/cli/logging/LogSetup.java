@@ -62,6 +62,7 @@ public final class LogSetup {
   private static void configure(LogConfig logging) {
     LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
     context.reset();
+    context.addTurboFilter(new ScratchMemberFilter());
     Logger root = context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
     root.setLevel(logging.level() == LogConfig.LogLevel.ERROR ? Level.ERROR : Level.WARN);
     context.getLogger(GRPC_TRANSPORT_LOGGER).setLevel(Level.ERROR);

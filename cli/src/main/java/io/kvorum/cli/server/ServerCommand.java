@@ -9,6 +9,7 @@ import io.kvorum.cli.features.Features;
 import io.kvorum.cli.logging.LogConfig;
 import io.kvorum.cli.logging.LogSetup;
 import io.kvorum.cli.logging.LoggingSetupException;
+import io.kvorum.cli.warmup.ScratchWarmUp;
 import io.kvorum.common.ErrorMessages;
 import io.kvorum.server.KvorumServer;
 import io.kvorum.server.config.ConfigException;
@@ -91,6 +92,7 @@ public final class ServerCommand {
               .onRemoval(() -> Thread.ofPlatform().name("leave").start(() -> hook.exit(0)))
               .features(Features.ALL)
               .standalone()
+              .warmUp(ScratchWarmUp::start)
               .start());
     } catch (ConfigException e) {
       logNotice(Notice.invalidFlags(ErrorMessages.of(e)));

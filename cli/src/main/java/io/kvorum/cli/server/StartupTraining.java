@@ -4,6 +4,7 @@ import io.kvorum.cli.config.CommandLine;
 import io.kvorum.cli.config.ServerFlags;
 import io.kvorum.cli.features.Features;
 import io.kvorum.cli.snapshot.SnapshotCommand;
+import io.kvorum.cli.warmup.ScratchWarmUp;
 import io.kvorum.common.PortReservations;
 import io.kvorum.server.KvorumServer;
 import java.io.File;
@@ -15,8 +16,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /// The training run that populates the JVM's startup cache when Kvorum is installed. It bootstraps
-/// a cluster in the given directory and serves [TrainingLoad], then restores a backup, starts a
-/// learner, and sends it a snapshot. The JVM records the loaded classes and the hot methods.
+/// a cluster in the given directory, runs a [ScratchWarmUp], and serves [TrainingLoad]. It then
+/// restores a backup, starts a learner, and sends it a snapshot. The JVM records the loaded classes
+/// and the hot methods.
 ///
 /// The only argument is the directory. Variables such as `ETCD_NAME` are ignored, because they
 /// configure the host's real member.
@@ -36,6 +38,7 @@ public final class StartupTraining {
     flags.add("--auto-tls");
     ServerCommand.start(flags.toArray(String[]::new), Map.of());
     var _ = ServerFlags.defaultHost(); // also called when a member is started without flags
+    ScratchWarmUp.train(directory.resolve("warm-up"));
     Path backup = directory.resolve("backup.db");
     MemberSpec second = MemberSpec.create(directory, "second");
     run(TrainingLoad.command(first.url(), httpsUrl, backup, second.peerUrl()));

@@ -26,24 +26,15 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
-import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 
-/// The client workload for [StartupTraining]. It runs in a separate process, which keeps the client
-/// side of gRPC, HTTP and TLS out of the server's profile.
-///
-/// Most clients put and get small values. The others are [SyntheticController]s.
+/// The calls of [StartupTraining] that a warm-up does not make: those of operators and their tools.
+/// They come from a separate process, which keeps the client side of gRPC, HTTP and TLS out of the
+/// server's profile.
 final class TrainingLoad {
-  private static final long DURATION_NANOS = 5_000_000_000L;
-  private static final int CONNECTIONS = 4;
-  private static final int SMALL_CLIENTS_PER_CONNECTION = 10;
-  private static final int OBJECT_CLIENTS_PER_CONNECTION = 6;
-  private static final int KEYS_PER_CLIENT = 1000;
-  private static final int VALUE_BYTES = 256;
-
   private static final long LEASE_ID = 1;
   private static final int ATTACHED_KEYS = 20_000;
   private static final int REVOKE_ITERATIONS = 3;
@@ -73,12 +64,11 @@ final class TrainingLoad {
     requestHttpEndpoints(url);
     trustAllCertificates();
     requestHttpEndpoints(args[1]);
-    runClients(url);
     Channel channel = connect(url);
-    compact(KVGrpc.newBlockingStub(channel));
     for (int i = 0; i < REVOKE_ITERATIONS; i++) {
       revoke(channel);
     }
+    compact(KVGrpc.newBlockingStub(channel));
     saveBackup(channel, Path.of(args[2]));
     MemberAddRequest learner =
         MemberAddRequest.newBuilder().addPeerURLs(args[3]).setIsLearner(true).build();
@@ -90,49 +80,6 @@ final class TrainingLoad {
             URI.create(url).getAuthority(), InsecureChannelCredentials.create())
         .maxInboundMessageSize(Integer.MAX_VALUE)
         .build();
-  }
-
-  private static void runClients(String url) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + DURATION_NANOS;
-    List<Thread> clients = new ArrayList<>();
-    for (int connection = 0; connection < CONNECTIONS; connection++) {
-      Channel channel = connect(url);
-      KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
-      for (int client = 0; client < SMALL_CLIENTS_PER_CONNECTION; client++) {
-        String prefix = "training/" + connection + "/" + client + "/";
-        clients.add(Thread.startVirtualThread(() -> putAndGet(kv, prefix, deadlineNanos)));
-      }
-      String resource = "registry/" + connection + "/";
-      new SyntheticController(channel, resource).watch();
-      for (int client = 0; client < OBJECT_CLIENTS_PER_CONNECTION; client++) {
-        var controller = new SyntheticController(channel, resource + client + "/");
-        clients.add(Thread.startVirtualThread(() -> control(controller, deadlineNanos)));
-      }
-    }
-    for (Thread client : clients) {
-      client.join();
-    }
-  }
-
-  private static void putAndGet(KVGrpc.KVBlockingStub kv, String prefix, long deadlineNanos) {
-    for (int i = 0; System.nanoTime() < deadlineNanos; i++) {
-      ByteString key = ByteString.copyFromUtf8(prefix + i % KEYS_PER_CLIENT);
-      var _ =
-          kv.put(
-              PutRequest.newBuilder()
-                  .setKey(key)
-                  .setValue(SyntheticController.value(VALUE_BYTES))
-                  .build());
-      if (i % 4 == 0) {
-        var _ = kv.range(RangeRequest.newBuilder().setKey(key).build());
-      }
-    }
-  }
-
-  private static void control(SyntheticController controller, long deadlineNanos) {
-    while (System.nanoTime() < deadlineNanos) {
-      controller.step();
-    }
   }
 
   private static void compact(KVGrpc.KVBlockingStub kv) {

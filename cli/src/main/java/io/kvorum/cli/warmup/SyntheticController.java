@@ -1,10 +1,11 @@
-package io.kvorum.cli.server;
+package io.kvorum.cli.warmup;
 
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
 import io.kvorum.proto.etcd.Compare;
 import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.KVGrpc;
@@ -12,24 +13,32 @@ import io.kvorum.proto.etcd.PutRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RequestOp;
 import io.kvorum.proto.etcd.TxnRequest;
+import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchGrpc;
+import io.kvorum.proto.etcd.WatchProgressRequest;
 import io.kvorum.proto.etcd.WatchRequest;
-import io.kvorum.proto.etcd.WatchResponse;
+import io.kvorum.proto.mvcc.KeyValue;
 import java.util.concurrent.ThreadLocalRandom;
 
-/// A client that behaves like Kubernetes, for training the JVM. It updates objects with guarded
-/// transactions, reads and lists them, and watches them with previous values. Not thread-safe.
+/// A client that behaves like Kubernetes. It updates objects with guarded transactions, reads and
+/// lists them, and watches them with previous values. Not thread-safe.
 final class SyntheticController {
   private static final int OBJECTS = 20;
 
-  /// The sizes of a Kubernetes lease, pod and node, in roughly their proportions.
-  private static final int[] OBJECT_BYTES = {900, 900, 900, 900, 900, 10_000, 30_000};
+  /// The sizes of a Kubernetes lease, pod and node.
+  private static final int LEASE_BYTES = 900;
 
+  private static final int POD_BYTES = 10_000;
+  private static final int NODE_BYTES = 30_000;
+
+  private static final int UPDATES_PER_POD = 7;
+  private static final int UPDATES_PER_PROGRESS_REQUEST = 10;
   private static final int UPDATES_PER_GET = 2;
   private static final int UPDATES_PER_LIST = 50;
+  private static final int RESUMED_REVISIONS = 200;
 
-  private final Channel channel;
+  private final ClientCall<WatchRequest, ?> watches;
   private final KVGrpc.KVBlockingStub kv;
   private final String prefix;
   private final long[] modRevisions = new long[OBJECTS];
@@ -37,24 +46,38 @@ final class SyntheticController {
 
   /// @param prefix ends with a slash
   SyntheticController(Channel channel, String prefix) {
-    this.channel = channel;
+    this.watches = openStream(channel, WatchGrpc.getWatchMethod());
     this.kv = KVGrpc.newBlockingStub(channel);
     this.prefix = prefix;
   }
 
-  /// Updates an object, and sometimes makes other calls. The first step makes all of them, because
-  /// a busy machine may get no further during the training.
+  /// Updates an object, and sometimes makes other calls. The first step makes all of them.
   void step() {
     int object = updates % OBJECTS;
     ByteString key = ByteString.copyFromUtf8(prefix + object);
-    ByteString value = value(OBJECT_BYTES[updates % OBJECT_BYTES.length]);
+    boolean isRare = updates % UPDATES_PER_LIST == 0;
+    ByteString value =
+        value(isRare ? NODE_BYTES : updates % UPDATES_PER_POD == 0 ? POD_BYTES : LEASE_BYTES);
+    TxnResponse response = kv.txn(putIfUnchanged(key, value, modRevisions[object]));
     modRevisions[object] =
-        kv.txn(putIfUnchanged(key, value, modRevisions[object])).getHeader().getRevision();
+        response.getSucceeded()
+            ? response.getHeader().getRevision()
+            : response.getResponses(0).getResponseRange().getKvsList().stream()
+                .mapToLong(KeyValue::getModRevision)
+                .sum();
+    if (updates == 0) {
+      watchFrom(response.getHeader().getRevision());
+    }
+    if (updates % UPDATES_PER_PROGRESS_REQUEST == 0) {
+      watches.sendMessage(
+          WatchRequest.newBuilder()
+              .setProgressRequest(WatchProgressRequest.getDefaultInstance())
+              .build());
+    }
     if (updates % UPDATES_PER_GET == 0) {
       var _ = kv.range(RangeRequest.newBuilder().setKey(key).build());
     }
-    if (updates % UPDATES_PER_LIST == 0) {
-      var _ = kv.txn(putIfUnchanged(key, value, 0)); // a conflict
+    if (isRare) {
       list();
       var _ = kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key).setPrevKv(true).build());
       modRevisions[object] = 0;
@@ -73,18 +96,25 @@ final class SyntheticController {
     kv.rangeStream(all).forEachRemaining(_ -> {});
   }
 
-  /// Watches the prefix until the channel is closed, and discards the events.
-  void watch() {
+  /// Watches the prefix until the channel is closed, and discards the events. The watcher first has
+  /// to catch up, as one that resumes does.
+  private void watchFrom(long revision) {
     WatchCreateRequest.Builder create =
         WatchCreateRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8(prefix))
             .setRangeEnd(prefixEnd(prefix))
+            .setStartRevision(Math.max(1, revision - RESUMED_REVISIONS))
             .setPrevKv(true);
-    ClientCall<WatchRequest, WatchResponse> call =
-        channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
+    watches.sendMessage(WatchRequest.newBuilder().setCreateRequest(create).build());
+  }
+
+  /// Opens a stream whose responses are discarded.
+  static <ReqT, RespT> ClientCall<ReqT, RespT> openStream(
+      Channel channel, MethodDescriptor<ReqT, RespT> method) {
+    ClientCall<ReqT, RespT> call = channel.newCall(method, CallOptions.DEFAULT);
     call.start(new ClientCall.Listener<>() {}, new Metadata());
     call.request(Integer.MAX_VALUE);
-    call.sendMessage(WatchRequest.newBuilder().setCreateRequest(create).build());
+    return call;
   }
 
   static ByteString value(int size) {

@@ -1,0 +1,40 @@
+package io.kvorum.cli.warmup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ScratchWarmUpIT {
+  @TempDir private Path parent;
+
+  /// The gate's training run shows that the whole load succeeds.
+  @Test
+  void closedInTheMiddleOfTheLoad_leavesNoFileThreadOrProcess() {
+    Path directory = parent.resolve("warm-up");
+    var options = new ScratchCluster.Options(List.of("https"), true, true);
+    var steps = new SyntheticLoad.Steps(0, Integer.MAX_VALUE);
+
+    try (var run = new ScratchWarmUp(directory, options, steps, Duration.ofHours(1))) {
+      await()
+          .atMost(Duration.ofMinutes(2))
+          .ignoreExceptions()
+          .failFast(run.finished()::isDone)
+          .untilAsserted(() ->
+              assertThat(directory.resolve("second.audit")).content().contains("KV/Put", "user"));
+    }
+
+    assertThat(directory).doesNotExist();
+    assertThat(ProcessHandle.current().children()).isEmpty();
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(() ->
+            assertThat(Thread.getAllStackTraces().keySet())
+                .map(Thread::getName)
+                .noneMatch(name -> name.startsWith("warm-up")));
+  }
+}
