@@ -29,7 +29,7 @@ enum BenchmarkMetric {
   STALENESS_P99("watch staleness: p99, ms"),
   P50_BEFORE("writes before the overload: p50, ms"),
   P50_AFTER("writes 10 s after the overload: p50, ms"),
-  SLOW_WRITES("writes over 100 ms"),
+  ABSENT_WRITE_P99("writes until ready: p99, ms"),
   OFFERED("requests sent, in % of the sustainable rate"),
   FAILURES("failed requests"),
   LOST_LEASES("lost leases"),
@@ -48,7 +48,7 @@ enum BenchmarkMetric {
   /// a rare event.
   double summarize(List<Double> rounds) {
     return switch (this) {
-      case FAILURES, LOST_LEASES, SLOW_WRITES -> rounds.stream().mapToDouble(n -> n).sum();
+      case FAILURES, LOST_LEASES -> rounds.stream().mapToDouble(n -> n).sum();
       case WRITE_MAX -> Collections.max(rounds);
       default -> Median.of(rounds);
     };

@@ -78,7 +78,7 @@ public final class Compare implements Callable<Integer> {
     CALLS(1, 3, 0, 0), // has times of its own
     DEPLOYED(3, 3, 20, 0),
     STALLS(3, 3, 10, 0),
-    RESTARTS(3, 20, 0, 30),
+    RESTARTS(3, 20, 15, 30),
     BUSY_START(3, 1, 180, 5),
     OVERLOAD(3, 3, 20, 120),
     NODES(1, 1, 900, 0),
@@ -104,7 +104,7 @@ public final class Compare implements Callable<Integer> {
 
     /// Whether the load leaves so much CPU time that both servers can run it at once.
     boolean isLight() {
-      return this == DEPLOYED || this == STALLS || this == RESTARTS;
+      return this == DEPLOYED || this == STALLS;
     }
 
     @Override

@@ -92,11 +92,14 @@ record Stage(String name, Preload preload, Launcher launcher, List<BenchmarkCase
     return List.of(new Stage("stalls", _ -> {}, deployedOn(link), cases));
   }
 
-  /// Three members that restart one after another at an ordinary load.
+  /// Three members that restart one after another, under many small writes and under large ones.
   static List<Stage> rollingRestarts() {
-    return List.of(
-        new Stage(
-            "restarts", _ -> {}, YIELD_TO_CLIENTS, List.of(new RollingRestartCase(ORDINARY))));
+    Launcher launcher = YIELD_TO_CLIENTS.through("taskset", "-c", RollingRestartCase.OWN_CORE);
+    return Stream.of(
+            new RollingRestartCase("600 requests per second", Shape.small(3_000)),
+            new RollingRestartCase("4 MB/s", Shape.writingFourMegabytes(1_000)))
+        .map(it -> new Stage("restarts", _ -> {}, launcher, List.of(it)))
+        .toList();
   }
 
   /// Three members that start under a heavy load.

@@ -158,6 +158,11 @@ public final class ControlPlane implements AutoCloseable {
     });
   }
 
+  /// Connects to the members that were down, without waiting for the backoff.
+  public void reconnect() {
+    apiServers.forEach(ManagedChannel::resetConnectBackoff);
+  }
+
   /// Discards the statistics so far, and returns those of the next `duration`.
   public Stats measure(Duration duration) throws InterruptedException {
     var _ = takeStats();

@@ -51,6 +51,13 @@ public record Shape(int nodes, int pods, double podUpdatesPerNode, boolean hasPe
     return small(nodes).withPods(10 * nodes);
   }
 
+  /// A cluster of 1,000 nodes whose pods change so often that it writes 4 MB/s. In Kubernetes'
+  /// usual mix, that would take 1,400 writes per second, which leave three members on two cores no
+  /// time for other work.
+  public static Shape writingFourMegabytes(int pods) {
+    return new Shape(1_000, pods, 0.387, false);
+  }
+
   public Shape withPods(int count) {
     return new Shape(nodes, count, podUpdatesPerNode, hasPeriodicCalls);
   }

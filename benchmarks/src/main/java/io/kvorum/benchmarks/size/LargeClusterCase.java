@@ -38,12 +38,6 @@ record LargeClusterCase(double scale) implements SizeSuite.SizeCase {
   /// What etcd's default quota allows. Three copies of 20 GB would take 70 GB of disk.
   private static final double ETCD_GIGABYTES = 2;
 
-  private static final int NODES = 1_000;
-
-  /// With the nodes' other writes, these make 4 MB/s. In Kubernetes' usual mix, that would take
-  /// 1,400 writes per second, which leave three members on two cores no time for other work.
-  private static final double POD_UPDATES_PER_NODE = 0.387;
-
   private static final double BYTES_PER_SECOND = 4e6;
   private static final int POD_BYTES = 10_000;
   private static final double LINK_BITS_PER_SECOND = 1e9;
@@ -111,12 +105,7 @@ record LargeClusterCase(double scale) implements SizeSuite.SizeCase {
       this.machine = machine;
       this.cluster = machine.newCluster();
       this.storeBytes = storeBytes;
-      this.shape =
-          new Shape(
-              NODES,
-              (int) (storeBytes / POD_BYTES),
-              POD_UPDATES_PER_NODE,
-              /* hasPeriodicCalls= */ false);
+      this.shape = Shape.writingFourMegabytes((int) (storeBytes / POD_BYTES));
       this.column = column;
     }
 
