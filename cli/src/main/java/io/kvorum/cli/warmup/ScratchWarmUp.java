@@ -66,8 +66,9 @@ public final class ScratchWarmUp implements WarmUpLoad.Run {
     if (Runtime.getRuntime().maxMemory() < MIN_HEAP_BYTES
         || FileOperations.usableBytes(config.identity().dataDirectory()) < MIN_FREE_DISK_BYTES
         || !hasC2()) {
-      log.atInfo().log(
-          "not warming up, which needs a core, 1 GiB of memory, and 1 GiB of free disk space");
+      log.atInfo()
+          .addKeyValue("reason", "that needs a core, 1 GiB of memory, and 1 GiB of free disk space")
+          .log("not warming up");
       return Optional.empty();
     }
     var options =

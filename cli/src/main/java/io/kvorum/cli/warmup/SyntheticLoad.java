@@ -41,7 +41,9 @@ import java.util.logging.LogManager;
 /// Each client is a [SyntheticController] and a [SyntheticService] on one connection. It regularly
 /// moves to a new one, because a member's clients all connect at once when it begins to serve.
 final class SyntheticLoad {
-  private static final int CLIENTS = 8;
+  /// More clients would take the CPU away from the server's JIT compilers.
+  private static final int CLIENTS = Math.min(8, 2 * Runtime.getRuntime().availableProcessors());
+
   private static final int STEPS_PER_CONNECTION = 100;
 
   /// Real calls have deadlines too.

@@ -28,6 +28,11 @@ public final class WarmUp {
   /// A busy machine can miss the deadline for one report.
   private static final int MAX_FAILED_POLLS = 2;
 
+  /// A member can catch up with the leader before it has connected to the other followers.
+  private static final int CONNECT_POLLS = 4;
+
+  private static final String TOO_FEW_SERVE = "too few other members serve clients";
+
   private final Sources sources;
   private final long startNanos;
   private volatile ServingPeers peers;
@@ -58,6 +63,15 @@ public final class WarmUp {
       Sources sources, Supplier<Optional<WarmUpLoad.Run>> load, Duration timeout)
       throws InterruptedException {
     ServingPeers peers = sources.poll();
+    for (int i = 0; i < CONNECT_POLLS && peers.areBusy() && !peers.areQuorum(); i++) {
+      Thread.sleep(POLL_INTERVAL);
+      peers = sources.poll();
+    }
+    if (peers.areBusy() != peers.areQuorum()) {
+      log.atInfo()
+          .addKeyValue("reason", peers.areBusy() ? TOO_FEW_SERVE : "the cluster is not busy")
+          .log("not warming up");
+    }
     Optional<WarmUpLoad.Run> started =
         peers.areQuorum() && peers.areBusy() ? load.get() : Optional.empty();
     if (started.isEmpty()) {
@@ -78,11 +92,11 @@ public final class WarmUp {
       while (sources.lifecycle().state() instanceof ServerState.WarmingUp) {
         failedPolls = peers.areQuorum() ? 0 : failedPolls + 1;
         if (finished.isDone()) {
-          end(finished.isCompletedExceptionally() ? "its load has failed" : "it is warm");
+          end(finished.isCompletedExceptionally() ? "its load has failed" : "its load has ended");
         } else if (elapsed().compareTo(timeout) >= 0) {
           end("--warm-up-timeout has passed");
         } else if (failedPolls >= MAX_FAILED_POLLS) {
-          end("too few other members serve clients");
+          end(TOO_FEW_SERVE);
         } else if (sources.isLeader().getAsBoolean() && !handOverLeadership()) {
           end("it is the leader");
         } else {
