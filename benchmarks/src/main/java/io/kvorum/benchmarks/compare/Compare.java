@@ -78,7 +78,7 @@ public final class Compare implements Callable<Integer> {
     CALLS(1, 3, 0, 0), // has times of its own
     DEPLOYED(3, 3, 20, 0),
     STALLS(3, 3, 10, 0),
-    RESTARTS(3, 20, 15, 30),
+    RESTARTS(3, 20, 15, 60),
     BUSY_START(3, 1, 180, 5),
     OVERLOAD(3, 3, 20, 120),
     NODES(1, 1, 900, 0),
@@ -167,7 +167,7 @@ public final class Compare implements Callable<Integer> {
     return switch (suite) {
       case DEPLOYED -> Stage.deployed();
       case STALLS -> Stage.stalls();
-      case RESTARTS -> Stage.rollingRestarts();
+      case RESTARTS -> Stage.rollingRestarts(requireNonNullElse(scale, 1.0));
       case BUSY_START -> Stage.busyStart();
       case OVERLOAD -> Stage.overload();
       case NODES -> Stage.nodeCount(Optional.ofNullable(nodes));

@@ -93,11 +93,15 @@ record Stage(String name, Preload preload, Launcher launcher, List<BenchmarkCase
   }
 
   /// Three members that restart one after another, under many small writes and under large ones.
-  static List<Stage> rollingRestarts() {
+  ///
+  /// @param scale multiplies the loads
+  static List<Stage> rollingRestarts(double scale) {
     Launcher launcher = YIELD_TO_CLIENTS.through("taskset", "-c", RollingRestartCase.OWN_CORE);
     return Stream.of(
-            new RollingRestartCase("600 requests per second", Shape.small(3_000)),
-            new RollingRestartCase("4 MB/s", Shape.writingFourMegabytes(1_000)))
+            new RollingRestartCase(
+                "%.0f requests per second".formatted(600 * scale), Shape.small(3_000).times(scale)),
+            new RollingRestartCase(
+                "%.1f MB/s".formatted(4 * scale), Shape.writingFourMegabytes(1_000).times(scale)))
         .map(it -> new Stage("restarts", _ -> {}, launcher, List.of(it)))
         .toList();
   }

@@ -58,6 +58,11 @@ public record Shape(int nodes, int pods, double podUpdatesPerNode, boolean hasPe
     return new Shape(1_000, pods, 0.387, false);
   }
 
+  /// Returns a cluster with that many times the objects and requests.
+  public Shape times(double factor) {
+    return new Shape((int) (factor * nodes), (int) (factor * pods), podUpdatesPerNode, hasPeriodicCalls);
+  }
+
   public Shape withPods(int count) {
     return new Shape(nodes, count, podUpdatesPerNode, hasPeriodicCalls);
   }
