@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Runs `kvorum bench` against a member with TLS and authentication.
-@Tag("slow")
+@Tag("full")
 class BenchIT {
   private static final String BRIEFLY = " --keys 50 --warm-up 0 --seconds 1";
 
