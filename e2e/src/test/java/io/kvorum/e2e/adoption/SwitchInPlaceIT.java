@@ -40,7 +40,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /// Replaces etcd with Kvorum under load, without changing a flag. `-Dkvorum.etcd` selects another
-/// release of etcd.
+/// release of etcd, and `-Dkvorum.switches` sets the number of runs.
+///
+/// In a third of the runs, a member is also killed during the switch. Every acknowledged write must
+/// be present with its revision, also after going back to etcd.
 @Tag("full")
 class SwitchInPlaceIT {
   /// The number of random switches for each kind of cluster.

@@ -15,7 +15,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/// Runs several fuzzers against members concurrently for a fixed duration.
+/// Runs several fuzzers against members concurrently for a fixed duration. A well-behaved client
+/// keeps working meanwhile. A member must not exit, exceed its memory bound, leak connections, or
+/// log an unexpected error.
 ///
 /// `-Dkvorum.fuzz.seconds=900` sets the duration, `-Dkvorum.seed=…` reproduces the inputs of a run,
 /// and `-Dkvorum.ledger=FILE` appends the result to a file.

@@ -40,7 +40,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Cuts the power of one, two, or all three members during each kind of work that changes their
 /// files. They must start again by themselves, and have every acknowledged write.
 ///
-/// A round has ten cuts and a control. `-Dkvorum.cuts` sets the total.
+/// A round has ten cuts and a control. `-Dkvorum.cuts` sets the total. Sixty cuts take about half
+/// an hour. The control runs with `--unsafe-no-fsync`, and must lose acknowledged writes. To see
+/// whether the test notices another missing fsync, pass classes that lack it in the directory
+/// `-Dkvorum.server.patch`.
 @Tag("full")
 @ParameterizedClass(name = "round {0}")
 @MethodSource("rounds")
