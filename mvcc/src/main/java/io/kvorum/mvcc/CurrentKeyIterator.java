@@ -50,19 +50,6 @@ final class CurrentKeyIterator implements LiveKeyIterator {
   }
 
   @Override
-  public long countRemaining() {
-    long count = 0;
-    if (started) {
-      rows.next();
-    }
-    while (rows.isValid()) {
-      count++;
-      rows.next();
-    }
-    return count;
-  }
-
-  @Override
   public void close() {
     rows.close();
   }

@@ -56,10 +56,7 @@ final class FirstChanges implements AutoCloseable {
 
   private HistoryIterator scan() {
     if (scan == null) {
-      Revision historyEnd = keys.historyEnd();
-      scan =
-          new HistoryTable(keys.view())
-              .scanUpTo(keys.end().main(), historyEnd.main(), historyEnd.sub());
+      scan = keys.scanLaterRevisions();
     }
     return scan;
   }

@@ -42,6 +42,7 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
   private byte @Nullable [] deletedKey;
   private byte[] key = EMPTY_KEY;
   private @Nullable StoredRecord record;
+  private @Nullable StoredRecord candidate;
 
   HistoricalKeyIterator(HistoricalKeySpace keys, VersionResolver versionResolver, KeyRange range) {
     this.keys = keys;
@@ -100,22 +101,16 @@ final class HistoricalKeyIterator implements LiveKeyIterator {
     return version;
   }
 
-  @Override
-  public long countRemaining() {
-    return countUpTo(Long.MAX_VALUE);
+  /// Advances to the next key that may have been live, without looking for its version. Returns
+  /// false if there is none.
+  boolean nextCandidate() {
+    candidate = nextRecord();
+    return candidate != null;
   }
 
-  /// Like [#countRemaining], but stops at `limit`.
-  long countUpTo(long limit) {
-    long count = 0;
-    for (StoredRecord latestRecord = nextRecord();
-        latestRecord != null && count < limit;
-        latestRecord = nextRecord()) {
-      if (versionResolver.isLiveAt(key, latestRecord, end)) {
-        count++;
-      }
-    }
-    return count;
+  /// Returns whether the key that [#nextCandidate] has found was live.
+  boolean wasLive() {
+    return candidate != null && versionResolver.isLiveAt(key, candidate, end);
   }
 
   /// Advances to the next key in either column family and returns its latest record, or `null` at

@@ -24,9 +24,6 @@ record HistoricalKeySpace(
     long lastDeleteRevision,
     PastCounts pastCounts)
     implements KeySpace {
-  /// With fewer later revisions, scanning them is cheaper than remembering a count.
-  private static final int MIN_REVISIONS_TO_REMEMBER = 8;
-
   @Override
   public Optional<StoredRecord> get(byte[] key) {
     StoredRecord latest = latestRecord(key);
@@ -54,73 +51,30 @@ record HistoricalKeySpace(
     return current.counts();
   }
 
-  private HistoryTable history() {
-    return new HistoryTable(current.view());
+  /// Scans the view's history from the start of the main revision of [#end].
+  HistoryIterator scanLaterRevisions() {
+    return new HistoryTable(view()).scanUpTo(end.main(), historyEnd.main(), historyEnd.sub());
   }
 
   private VersionResolver newVersionResolver() {
-    return new VersionResolver(history());
+    return new VersionResolver(new HistoryTable(view()));
   }
 
   @Override
-  public LiveKeyIterator iterator(KeyRange range) {
+  public HistoricalKeyIterator iterator(KeyRange range) {
     return new HistoricalKeyIterator(this, newVersionResolver(), range);
   }
 
   @Override
   public long count(KeyRange range) {
-    if (laterRevisions() < MIN_REVISIONS_TO_REMEMBER || range.isEmpty()) {
-      return countFromScratch(range);
+    if (range.isEmpty()) {
+      return 0;
     }
-    long count =
-        pastCounts
-            .findEnclosing(end, range)
-            .flatMap(enclosing -> countFrom(enclosing, range))
-            .orElseGet(() -> countFromScratch(range));
-    pastCounts.add(end, range, count);
-    return count;
-  }
-
-  private long laterRevisions() {
-    return historyEnd.main() - end.main();
-  }
-
-  /// Subtracts the keys before the range, unless they are more than the later revisions.
-  private Optional<Long> countFrom(PastCounts.Count enclosing, KeyRange range) {
-    KeyRange before = new KeyRange(enclosing.start(), Optional.of(range.start()));
-    try (var rows = new HistoricalKeyIterator(this, newVersionResolver(), before)) {
-      long keys = before.isEmpty() ? 0 : rows.countUpTo(laterRevisions());
-      return keys < laterRevisions() ? Optional.of(enclosing.keys() - keys) : Optional.empty();
+    try (PastKeyCounter counter = new PastKeyCounter(this, range)) {
+      long count =
+          pastCounts.findEnclosing(end, range).map(counter::countFrom).orElseGet(counter::count);
+      pastCounts.add(end, range, count);
+      return count;
     }
-  }
-
-  /// Either subtracts the keys created since the read revision from the current count, or checks
-  /// each key individually, whichever scans fewer rows (spec/mvcc.md §5).
-  private long countFromScratch(KeyRange range) {
-    long currentCount = current.count(range);
-    if (laterRevisions() < currentCount) {
-      return currentCount - countNetCreations(range);
-    }
-    try (LiveKeyIterator rows = iterator(range)) {
-      return rows.countRemaining();
-    }
-  }
-
-  private long countNetCreations(KeyRange range) {
-    byte[] from = range.startBytes();
-    byte[] to = range.endBytes();
-    long netCreations = 0;
-    try (HistoryIterator iterator =
-        history().scanUpTo(end.main(), historyEnd.main(), historyEnd.sub())) {
-      for (HistoryEntry entry = iterator.next(); entry != null; entry = iterator.next()) {
-        if (end.isAtOrBefore(entry.mainRevision(), entry.subRevision())
-            && KeyRange.contains(from, to, entry.key())) {
-          StoredRecord oldRecord = entry.oldRecord();
-          netCreations += entry.newRecord().isLive() ? 1 : 0;
-          netCreations -= oldRecord != null && oldRecord.isLive() ? 1 : 0;
-        }
-      }
-    }
-    return netCreations;
   }
 }

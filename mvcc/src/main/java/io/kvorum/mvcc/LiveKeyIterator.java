@@ -12,9 +12,6 @@ interface LiveKeyIterator extends AutoCloseable {
 
   StoredRecord record();
 
-  /// Counts the remaining live keys without loading their versions. Exhausts the iterator.
-  long countRemaining();
-
   @Override
   void close();
 }

@@ -1,5 +1,6 @@
 package io.kvorum.mvcc;
 
+import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -261,6 +262,7 @@ final class ModelRun implements AutoCloseable {
         checkRetained(txn);
         checkRejections(txn, compacted);
         checkCursor(txn, revision);
+        checkPages(txn, revision);
       }
       if (random.nextInt(8) == 0) {
         checkHistory(txn, Math.max(2, random.nextInt(3) == 0 ? oldest : revision));
@@ -320,6 +322,19 @@ final class ModelRun implements AutoCloseable {
       kvs.addAll(cursor.next(random.nextInt(1, 5), random.nextInt(1, 40)));
     }
     assertThat(new RangeResult(kvs, cursor.isTruncated(), cursor.count())).isEqualTo(expected);
+  }
+
+  /// Reads ranges with the same end and ever later starts, whose counts build on each other.
+  private void checkPages(ReadTxn txn, long revision) {
+    Optional<ByteString> end = script.range(random).end();
+    for (ByteString start : script.keys().stream().sorted(KEY_ORDER).toList()) {
+      if (random.nextInt(3) == 0) {
+        RangeQuery page = RangeQuery.all(new KeyRange(start, end)).withLimit(1);
+        assertThat(txn.range(page, revision))
+            .as("%s at %d", page, revision)
+            .isEqualTo(model.read(page, revision));
+      }
+    }
   }
 
   private void checkHistory(ReadTxn txn, long from) {

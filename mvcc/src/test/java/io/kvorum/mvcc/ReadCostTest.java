@@ -48,14 +48,78 @@ class ReadCostTest {
     putEach(size, i -> "pod/%06d".formatted(i), "v");
     long revision = store.store().currentRevision();
     putEach(size / 2, i -> i % 100 == 0 ? "pod/%06d-new".formatted(i) : "other/" + i, "v");
+
+    assertPagesAreFlat(size, revision, 3 * PAGE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {20, 90})
+  void pagesAtAPastRevision_afterLargeTransactions_readOnlyTheirKeys(int transactions) {
+    putEach(2_000, i -> "pod/%06d".formatted(i), "v");
+    long revision = store.store().currentRevision();
+    inBatches(transactions, (txn, i) -> putAll(txn, 100, "other/" + i + "/"));
+
+    assertPagesAreFlat(2_000, revision, 3 * PAGE + 10);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2_000, 10_000})
+  void pagesAtAPastRevision_afterOneLargeDelete_readOnlyTheirKeys(int size) {
+    putEach(2_000, i -> "pod/%06d".formatted(i), "v");
+    store.write(txn -> putAll(txn, size, "other/"));
+    long revision = store.store().currentRevision();
+    store.write(txn -> txn.deleteRange(KeyRange.prefix(bytes("other/"))));
+
+    assertPagesAreFlat(2_000, revision, 3 * PAGE + 10);
+  }
+
+  /// Lists the pods, and limits the rows of each page but the first.
+  private void assertPagesAreFlat(int pods, long revision, int rowsPerPage) {
     RangeResult page = store.range(RangeQuery.all(PODS).withLimit(PAGE), revision);
-
-    for (int listed = PAGE; page.more(); listed += PAGE) {
+    for (int listed = PAGE; listed < pods; listed += PAGE) {
       RangeQuery next = RangeQuery.all(PODS.after(page.kvs().getLast().key())).withLimit(PAGE);
-      page = within(3 * PAGE, 20_000, txn -> txn.range(next, revision));
+      page = within(rowsPerPage, 20_000, txn -> txn.range(next, revision));
 
-      assertThat(page.count()).isEqualTo(size - listed);
+      assertThat(page.count()).isEqualTo(pods - listed);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2_000, 10_000})
+  void countAtAPastRevision_afterOneLargeTransaction_readsAFewRowsForEachKey(int size) {
+    putEach(PAGE, i -> "pod/" + i, "v");
+    long revision = store.store().currentRevision();
+    store.write(txn -> putAll(txn, size, "other/"));
+
+    long count = within(3 * PAGE + 10, 20_000, txn -> txn.count(PODS, revision));
+
+    assertThat(count).isEqualTo(PAGE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2_000, 10_000})
+  void countAtAPastRevision_afterFewChanges_readsOnlyThoseAndAFewBlocks(int size) {
+    store.write(txn -> putAll(txn, size, "pod/"));
+    long revision = store.store().currentRevision();
+    store.write(txn -> putAll(txn, 20, "pod/new"));
+
+    long count = within(1_600, 20_000, txn -> txn.count(PODS, revision));
+
+    assertThat(count).isEqualTo(size);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {4_000, 10_000})
+  void countOfTheLastKeysAtAPastRevision_afterThatOfAll_readsNoneOfTheOthers(int size) {
+    store.write(txn -> putAll(txn, size, "pod/"));
+    long revision = store.store().currentRevision();
+    store.write(txn -> putAll(txn, size, "other/"));
+    assertThat(store.range(RangeQuery.all(PODS).withLimit(1), revision).count()).isEqualTo(size);
+    KeyRange last = PODS.after(bytes("pod/%06d".formatted(size - 11)));
+
+    long count = within(50, 2_000, txn -> txn.count(last, revision));
+
+    assertThat(count).isEqualTo(10);
   }
 
   @ParameterizedTest
@@ -272,6 +336,12 @@ class ReadCostTest {
     try (ReadTxn txn = store.store().read()) {
       txn.setLimit(new ReadLimit(ReadLimit.Tier.DISK, rows, bytes, 10_000));
       return read.apply(txn);
+    }
+  }
+
+  private static void putAll(WriteTxn txn, int count, String prefix) {
+    for (int i = 0; i < count; i++) {
+      txn.put(bytes("%s%06d".formatted(prefix, i)), bytes("v"), 0);
     }
   }
 

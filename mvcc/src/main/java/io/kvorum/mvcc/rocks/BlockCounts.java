@@ -75,9 +75,16 @@ public final class BlockCounts {
     return new KeyUsage(keys, bytes);
   }
 
+  /// Returns the live keys in the blocks between those of `from` and `end`. Does not scan.
+  public long minCount(byte[] from, byte[] end) {
+    Block first = blockAt(from);
+    return Math.max(
+        0, blockAt(end).preceding().keys() - first.preceding().keys() - first.usage().keys());
+  }
+
   /// Returns whether the blocks overlapping `[from, end)` contain at least `keys` live keys. Does
   /// not scan.
-  public boolean mightContainAtLeast(byte[] from, byte @Nullable [] end, int keys) {
+  public boolean mightContainAtLeast(byte[] from, byte @Nullable [] end, long keys) {
     int chunk = findChunk(from);
     int block = chunks[chunk].findBlock(from);
     long count = 0;
