@@ -21,6 +21,7 @@ final class ApplierView implements AutoCloseable {
   private final long cacheBytes;
   private RecordCache cache;
   private final PastCounts pastCounts = new PastCounts(PastCounts.DEFAULT_BYTES);
+  private final EventHashSums eventHashes;
   final StoreCounters counters;
   final KeyWriter keyWriter;
   MetadataHash metadataHash;
@@ -44,7 +45,8 @@ final class ApplierView implements AutoCloseable {
     this.cache = new RecordCache(cacheBytes);
     this.latestRecords = new LatestRecordLookup(rows, hasher, cache);
     this.counters = new StoreCounters(state);
-    this.keyWriter = new KeyWriter(rows, blocks, latestRecords, hasher, counters);
+    this.eventHashes = new EventHashSums(state.currentRevision(), options.eventsPerHashMark());
+    this.keyWriter = new KeyWriter(rows, blocks, latestRecords, hasher, counters, eventHashes);
   }
 
   private static boolean hasRebaseMarker(StateBatch rows) {
@@ -123,6 +125,7 @@ final class ApplierView implements AutoCloseable {
         isRebasing ? PastCounts.NONE : pastCounts,
         auth,
         metadataHash.sum(),
+        eventHashes.publish(committedState.currentRevision()),
         isRebasing);
   }
 
@@ -133,6 +136,7 @@ final class ApplierView implements AutoCloseable {
     blocks.revert();
     latestRecords.clear();
     counters.reset(committedState);
+    eventHashes.revert(committedState.currentRevision());
     metadataHash = MetadataHash.of(rows);
     isRebasing = hasRebaseMarker(rows);
   }

@@ -1,5 +1,6 @@
 package io.kvorum.mvcc;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.common.Invariant;
@@ -28,6 +29,7 @@ final class KeyWriter {
   private final LatestRecordLookup latestRecords;
   private final RecordHasher hasher;
   private final StoreCounters counters;
+  private final EventHashSums eventHashes;
   private @Nullable RevisionMetadata metadata; // null if unknown
   private int restoredEvents; // the number of events restored at the compacted revision
 
@@ -36,12 +38,14 @@ final class KeyWriter {
       BlockCountTracker blocks,
       LatestRecordLookup latestRecords,
       RecordHasher hasher,
-      StoreCounters counters) {
+      StoreCounters counters,
+      EventHashSums eventHashes) {
     this.rows = rows;
     this.blocks = blocks;
     this.latestRecords = latestRecords;
     this.hasher = hasher;
     this.counters = counters;
+    this.eventHashes = eventHashes;
   }
 
   /// Sets the metadata of the next revision (mvcc-T1).
@@ -68,7 +72,8 @@ final class KeyWriter {
             .encodePut(predecessor, stored.field(), lease);
 
     appendHistory(key, newRecord, predecessor);
-    putLiveRecord(key, newRecord, previous);
+    long hash = putLiveRecord(key, newRecord, previous);
+    eventHashes.add(revision, hasher.hashEvent(key, newRecord, hash));
     return new Update(key, newRecord, predecessor, stored.bytes());
   }
 
@@ -93,7 +98,9 @@ final class KeyWriter {
     }
   }
 
-  private void putLiveRecord(byte[] key, StoredRecord newRecord, LatestRecord previous) {
+  /// Returns the hash of the new record.
+  @CanIgnoreReturnValue
+  private long putLiveRecord(byte[] key, StoredRecord newRecord, LatestRecord previous) {
     StoredRecord liveRecord = previous.liveRecord();
     rows.put(ColumnFamily.LATEST, key, newRecord.bytes());
     if (liveRecord == null) {
@@ -112,7 +119,7 @@ final class KeyWriter {
       }
     }
     updateLeaseAttachment(key, liveRecord == null ? 0 : liveRecord.lease(), newRecord.lease());
-    updateLatest(key, newRecord, previous.hash());
+    return updateLatest(key, newRecord, previous.hash());
   }
 
   /// Returns the key's live record in the applier's view.
@@ -131,7 +138,8 @@ final class KeyWriter {
     rows.putTombstone(key, tombstone.bytes());
     counters.lastDeleteRevision = revision.main();
     onKeyRemoved(key, liveRecord, revision.main());
-    updateLatest(key, tombstone, oldHash);
+    long hash = updateLatest(key, tombstone, oldHash);
+    eventHashes.add(revision, hasher.hashEvent(key, tombstone, hash));
     return new Update(key, tombstone, liveRecord, ByteString.EMPTY);
   }
 
@@ -317,9 +325,12 @@ final class KeyWriter {
     }
   }
 
-  private void updateLatest(byte[] key, StoredRecord newRecord, long oldHash) {
+  /// Returns the hash of the new record.
+  @CanIgnoreReturnValue
+  private long updateLatest(byte[] key, StoredRecord newRecord, long oldHash) {
     long newHash = hasher.hash(key, newRecord);
     counters.liveHashSum += newHash - oldHash;
     latestRecords.update(key, newRecord, newHash);
+    return newHash;
   }
 }

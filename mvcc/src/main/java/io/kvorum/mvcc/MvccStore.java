@@ -578,8 +578,8 @@ public final class MvccStore implements AutoCloseable {
     }
   }
 
-  /// Checks that `revision` is readable and computes a hash at it.
-  HashResult hash(long revision, Function<StoreHasher, HashResult> scan) {
+  /// Checks that `revision` is readable and hashes its key-values.
+  HashResult hashKv(long revision) {
     return hashWithRetry(txn -> {
       StateRecord state = txn.pinnedState().state();
       if (revision > state.currentRevision()) {
@@ -588,13 +588,16 @@ public final class MvccStore implements AutoCloseable {
       if (revision < state.compactedRevision()) {
         throw RevisionOutOfRangeException.compacted(revision, state.compactedRevision());
       }
-      return scan.apply(new StoreHasher(txn.pinnedState().view(), state));
+      return new StoreHasher(txn.pinnedState().view(), state).hashKv(revision);
     });
   }
 
   int hash() {
     return hashWithRetry(
-        txn -> new StoreHasher(txn.pinnedState().view(), txn.pinnedState().state()).hashAll());
+        txn -> {
+          PinnedState pinned = txn.pinnedState();
+          return new StoreHasher(pinned.view(), pinned.state()).hashAll(pinned.eventHashes());
+        });
   }
 
   /// Runs a scan, retrying on a newer state if a concurrent compaction invalidates it (mvcc-H2).

@@ -23,6 +23,7 @@ final class PinnedState {
   private final PastCounts pastCounts;
   private final DecodedAuth auth;
   private final long metadataHash;
+  private final EventHashSums.Snapshot eventHashes;
   private final boolean isRebasing;
   private final AtomicInteger refCount = new AtomicInteger(1);
 
@@ -35,6 +36,7 @@ final class PinnedState {
       PastCounts pastCounts,
       DecodedAuth auth,
       long metadataHash,
+      EventHashSums.Snapshot eventHashes,
       boolean isRebasing) {
     this.state = state;
     this.version = version;
@@ -44,6 +46,7 @@ final class PinnedState {
     this.pastCounts = pastCounts;
     this.auth = auth;
     this.metadataHash = metadataHash;
+    this.eventHashes = eventHashes;
     this.isRebasing = isRebasing;
   }
 
@@ -94,6 +97,10 @@ final class PinnedState {
   /// Returns the sum of the [MetadataHash] as the applier computed it.
   long metadataHash() {
     return metadataHash;
+  }
+
+  EventHashSums.Snapshot eventHashes() {
+    return eventHashes;
   }
 
   /// Returns the database that holds this state.

@@ -384,16 +384,7 @@ public final class ReadTxn implements AutoCloseable {
   /// [java.util.concurrent.CancellationException] if interrupted.
   public HashResult hashKv(long revision) {
     checkOpen();
-    long readRevision = revision <= 0 ? currentRevision() : revision;
-    return store.hash(readRevision, hash -> hash.hashKv(readRevision));
-  }
-
-  /// Like [#hashKv], but also covers the uncompacted events up to `revision`, so it depends on the
-  /// compacted revision.
-  public HashResult hashWithEvents(long revision) {
-    checkOpen();
-    long readRevision = revision <= 0 ? currentRevision() : revision;
-    return store.hash(readRevision, hash -> hash.hashWithEvents(readRevision));
+    return store.hashKv(revision <= 0 ? currentRevision() : revision);
   }
 
   /// Hashes the entire store: keys, leases, auth and other replicated metadata. Never returns 0.

@@ -61,18 +61,20 @@ final class RecordHasher {
     return hash64(size, record.bytes(), record.valueOffset(), record.valueSize());
   }
 
-  /// Hashes the event in a history entry.
-  long hashEvent(HistoryEntry entry) {
-    if (entry.newRecord().isLive()) {
-      return mix(hash(entry.key(), entry.newRecord()) ^ mix(entry.subRevision() + 2L));
+  /// Hashes the event that wrote `record`.
+  ///
+  /// @param recordHash the record's [#hash]
+  long hashEvent(byte[] key, StoredRecord record, long recordHash) {
+    if (record.isLive()) {
+      return mix(recordHash ^ mix(record.modSubRevision() + 2L));
     }
-    scratch = ensureCapacity(scratch, FIXED_BYTES + entry.key().length);
+    scratch = ensureCapacity(scratch, FIXED_BYTES + key.length);
     scratch[0] = DELETE;
-    int size = appendFixed64(1, entry.mainRevision());
-    INT.set(scratch, size, entry.subRevision());
-    size = appendVarint(size + Integer.BYTES, entry.key().length);
-    size = append(entry.key(), size);
-    return hash64(size, entry.key(), 0, 0);
+    int size = appendFixed64(1, record.modRevision());
+    INT.set(scratch, size, record.modSubRevision());
+    size = appendVarint(size + Integer.BYTES, key.length);
+    size = append(key, size);
+    return hash64(size, key, 0, 0);
   }
 
   /// Hashes a row from another column family (mvcc-H4). `family` distinguishes identical rows in

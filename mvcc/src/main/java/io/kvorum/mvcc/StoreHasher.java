@@ -14,11 +14,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 
-/// Computes hashes of a state (spec/mvcc.md §7) with one scan of the `latest` column family and one
-/// of history. Hashes cover only client-visible data, so they are independent of what each member
-/// has dropped or purged (mvcc-H1).
+/// Computes hashes of a state (spec/mvcc.md §7). Hashes cover only client-visible data, so they are
+/// independent of what each member has dropped or purged (mvcc-H1).
 ///
-/// These are full scans, so they are interruptible and throw [CancellationException] on interrupt.
+/// The scans can be long, so they throw [CancellationException] on interrupt.
 final class StoreHasher {
   private static final long EVENTS_SALT = 0x51ed270bL;
   private static final byte[] MIN_KEY = {};
@@ -42,35 +41,33 @@ final class StoreHasher {
     return new HashResult(fold(combined), state.compactedRevision(), revision);
   }
 
-  /// Like [#hashKv], but also covers all uncompacted events up to `revision`.
-  HashResult hashWithEvents(long revision) {
-    return new HashResult(fold(hashKvAndEvents(revision)), state.compactedRevision(), revision);
-  }
-
-  /// Hashes the entire store (mvcc-H4).
-  int hashAll() {
+  /// Hashes the entire store (mvcc-H4), without reading its keys (mvcc-H7).
+  int hashAll(EventHashSums.Snapshot eventHashes) {
     long metadataHashSum = 0;
     for (int i = 0; i < METADATA_FAMILIES.size(); i++) {
       metadataHashSum += rowHashSum(METADATA_FAMILIES.get(i), FIRST_METADATA_KIND + i);
     }
-    return fold(
-        RecordHasher.mix(
-            hashKvAndEvents(state.currentRevision()) ^ RecordHasher.mix(metadataHashSum)));
+    long events = RecordHasher.mix(eventHashSum(eventHashes) + EVENTS_SALT);
+    long keysAndEvents =
+        RecordHasher.mix(state.liveHashSum() ^ events)
+            ^ RecordHasher.mix(31 * state.currentRevision() + state.compactedRevision());
+    return fold(RecordHasher.mix(keysAndEvents ^ RecordHasher.mix(metadataHashSum)));
   }
 
-  private long hashKvAndEvents(long revision) {
-    long compactedRevision = state.compactedRevision();
-    long eventHashSum = 0;
-    try (HistoryIterator iterator =
-        new HistoryTable(view).scan(Math.max(compactedRevision, 0) + 1, revision)) {
-      for (HistoryEntry entry = iterator.next(); entry != null; entry = iterator.next()) {
+  /// Sums the hashes of the events after the compacted revision.
+  private long eventHashSum(EventHashSums.Snapshot eventHashes) {
+    long startAfter = Math.max(state.compactedRevision(), 0);
+    EventHashSums.Suffix known = eventHashes.suffixAfter(startAfter);
+    long sum = known.sum();
+    try (HistoryIterator entries =
+        new HistoryTable(view).scan(startAfter + 1, known.startAfter())) {
+      for (HistoryEntry entry = entries.next(); entry != null; entry = entries.next()) {
         checkInterrupted();
-        verifyValue(entry.newRecord());
-        eventHashSum += hasher.hashEvent(entry);
+        StoredRecord record = entry.newRecord();
+        sum += hasher.hashEvent(entry.key(), record, hasher.hash(entry.key(), record));
       }
     }
-    return RecordHasher.mix(liveHashSumAt(revision) ^ RecordHasher.mix(eventHashSum + EVENTS_SALT))
-        ^ RecordHasher.mix(31 * revision + compactedRevision);
+    return sum;
   }
 
   /// Sums the hashes of the key-values live at `revision`, by summing the current ones and undoing

@@ -43,6 +43,12 @@ public record StoreOptions(
     return 4 * spillThresholdBytes;
   }
 
+  /// Returns the spacing of the marks of [EventHashSums]. It is 4,096 events, which take a few
+  /// milliseconds to scan, and lower in tests that use tiny blocks.
+  int eventsPerHashMark() {
+    return 8 * targetBlockKeys;
+  }
+
   public static StoreOptions defaults() {
     return new StoreOptions(
         DEFAULT_NATIVE_BUDGET_BYTES,

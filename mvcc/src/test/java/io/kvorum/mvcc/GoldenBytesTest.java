@@ -188,6 +188,20 @@ class GoldenBytesTest {
     assertThat(hex(record.bytes())).isEqualTo("0141003f00404000000000");
   }
 
+  /// Operators compare this hash between members, also during a rolling upgrade.
+  @Test
+  void wholeExample_hashed_matchesTheReleasedBuilds() {
+    store.put("a", "yy", 7);
+    store.delete("a");
+    store.put("a", "z");
+    store.compact(3);
+
+    try (TestStore closing = store;
+        ReadTxn txn = closing.store().read()) {
+      assertThat(txn.hash()).isEqualTo(459_318_917);
+    }
+  }
+
   @AfterEach
   void close() {
     db.ifPresent(StateDb::close);

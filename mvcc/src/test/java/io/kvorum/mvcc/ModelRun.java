@@ -263,6 +263,7 @@ final class ModelRun implements AutoCloseable {
         checkRejections(txn, compacted);
         checkCursor(txn, revision);
         checkPages(txn, revision);
+        assertThat(txn.hash()).isEqualTo(model.hash(txn.pinnedState().view()));
       }
       if (random.nextInt(8) == 0) {
         checkHistory(txn, Math.max(2, random.nextInt(3) == 0 ? oldest : revision));
@@ -270,8 +271,6 @@ final class ModelRun implements AutoCloseable {
       if (random.nextInt(32) == 0) {
         assertThat(txn.hashKv(revision))
             .isEqualTo(new HashResult(model.hashKv(revision), compacted, revision));
-        assertThat(txn.hashWithEvents(revision))
-            .isEqualTo(new HashResult(model.hashWithEvents(revision), compacted, revision));
         checkNotAltered();
       }
     }

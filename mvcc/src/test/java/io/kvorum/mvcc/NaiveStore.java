@@ -1,5 +1,10 @@
 package io.kvorum.mvcc;
 
+import io.kvorum.mvcc.rocks.KeyLayout;
+import io.kvorum.mvcc.rocks.RowCursor;
+import io.kvorum.mvcc.rocks.ColumnFamily;
+import io.kvorum.mvcc.rocks.StateView;
+import java.util.Arrays;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.LogScript.Entry;
 import io.kvorum.mvcc.LogScript.Op;
@@ -309,16 +314,40 @@ final class NaiveStore {
     return stateAt(revision).values().stream().mapToLong(NaiveStore::hash).sum();
   }
 
-  /// Computes the hash exactly as spec/mvcc.md §7 describes it.
-  int hashWithEvents(long revision) {
+  /// Computes the hash of the whole store exactly as spec/mvcc.md §7 describes it.
+  ///
+  /// @param metadata supplies the rows that are not modeled: leases, auth records, and metadata
+  int hash(StateView metadata) {
     long sum = 0;
-    for (List<Event> txnEvents :
-        events.subMap(Math.max(compacted, 0), false, revision, true).values()) {
+    for (List<Event> txnEvents : events.tailMap(Math.max(compacted, 0), false).values()) {
       for (int sub = 0; sub < txnEvents.size(); sub++) {
         sum += hash(txnEvents.get(sub).change(), sub);
       }
     }
-    return fold(mix(live(revision) ^ mix(sum + 0x51ed270bL)) ^ mix(31 * revision + compacted));
+    long keys =
+        mix(live(currentRevision) ^ mix(sum + 0x51ed270bL)) ^ mix(31 * currentRevision + compacted);
+    long rows =
+        hashRows(metadata, ColumnFamily.LEASE, 16)
+            + hashRows(metadata, ColumnFamily.AUTH, 17)
+            + hashRows(metadata, ColumnFamily.META, 18);
+    return fold(mix(keys ^ mix(rows)));
+  }
+
+  private static long hashRows(StateView view, ColumnFamily family, int kind) {
+    long sum = 0;
+    try (RowCursor rows = view.scan(family, new byte[0], null)) {
+      for (; rows.isValid(); rows.next()) {
+        if (!Arrays.equals(rows.key(), KeyLayout.stateKey())) {
+          sum += h64(out -> {
+            out.writeByte(kind);
+            out.writeByte(rows.key().length);
+            out.write(rows.key());
+            out.write(rows.value());
+          });
+        }
+      }
+    }
+    return sum;
   }
 
   private static int fold(long z) {

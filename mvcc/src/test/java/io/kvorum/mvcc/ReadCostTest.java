@@ -1,5 +1,6 @@
 package io.kvorum.mvcc;
 
+import io.kvorum.mvcc.rocks.StateView;
 import static io.kvorum.mvcc.TestStore.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -226,6 +227,25 @@ class ReadCostTest {
     assertThat(result.kvs()).hasSize(PAGE).allMatch(kv -> kv.value().equals(bytes("old")));
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {10_000, 30_000})
+  void hashOfTheStore_ofAnySize_scansOnlyTheEventsUpToTheNextMark(int size) {
+    inBatches(size / 100, (txn, i) -> putAll(txn, 100, "pod/" + i + "/"));
+    store.compact(10);
+
+    int hash;
+    try (ReadTxn txn = store.store().read()) {
+      PinnedState pinned = txn.pinnedState();
+      StateView rows = pinned.view().withLimit(limit(4_200, 400_000));
+      hash = new StoreHasher(rows, pinned.state()).hashAll(pinned.eventHashes());
+    }
+
+    store.restart(); // forgets the sums
+    try (ReadTxn txn = store.store().read()) {
+      assertThat(txn.hash()).isEqualTo(hash);
+    }
+  }
+
   /// The blocks describe the current keys, which can differ widely from those that are read.
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
@@ -334,9 +354,13 @@ class ReadCostTest {
   /// Runs a read that fails if it exceeds the limits, or steps over many of RocksDB's tombstones.
   private <T> T within(int rows, long bytes, Function<ReadTxn, T> read) {
     try (ReadTxn txn = store.store().read()) {
-      txn.setLimit(new ReadLimit(ReadLimit.Tier.DISK, rows, bytes, 10_000));
+      txn.setLimit(limit(rows, bytes));
       return read.apply(txn);
     }
+  }
+
+  private static ReadLimit limit(int rows, long bytes) {
+    return new ReadLimit(ReadLimit.Tier.DISK, rows, bytes, 10_000);
   }
 
   private static void putAll(WriteTxn txn, int count, String prefix) {

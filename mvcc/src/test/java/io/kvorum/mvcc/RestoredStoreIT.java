@@ -156,8 +156,7 @@ class RestoredStoreIT {
       }
       assertThat(txn.usage(KeyRange.all()).bytes()).isEqualTo(model.liveBytes(KeyRange.all()));
       assertThat(txn.hashKv(0).hash()).isEqualTo(model.hashKv(model.currentRevision()));
-      assertThat(txn.hashWithEvents(model.currentRevision()).hash())
-          .isEqualTo(model.hashWithEvents(model.currentRevision()));
+      assertThat(txn.hash()).isEqualTo(model.hash(txn.pinnedState().view()));
     }
     assertThat(store.history(Math.max(1, compacted + 1)).changes())
         .as("seed %d", seed)
