@@ -21,6 +21,7 @@ final class ApplierView implements AutoCloseable {
   private final long cacheBytes;
   private RecordCache cache;
   private final PastCounts pastCounts = new PastCounts(PastCounts.DEFAULT_BYTES);
+  private final ScanStarts scanStarts = new ScanStarts();
   private final EventHashSums eventHashes;
   final StoreCounters counters;
   final KeyWriter keyWriter;
@@ -46,7 +47,8 @@ final class ApplierView implements AutoCloseable {
     this.latestRecords = new LatestRecordLookup(rows, hasher, cache);
     this.counters = new StoreCounters(state);
     this.eventHashes = new EventHashSums(state.currentRevision(), options.eventsPerHashMark());
-    this.keyWriter = new KeyWriter(rows, blocks, latestRecords, hasher, counters, eventHashes);
+    this.keyWriter =
+        new KeyWriter(rows, blocks, latestRecords, hasher, counters, eventHashes, scanStarts);
   }
 
   private static boolean hasRebaseMarker(StateBatch rows) {
@@ -59,6 +61,12 @@ final class ApplierView implements AutoCloseable {
   void replaceCache() {
     cache = new RecordCache(cacheBytes);
     latestRecords.setCache(cache);
+  }
+
+  /// Clears the caches that name keys which readers have come across, for a purge.
+  void clearReadCaches() {
+    pastCounts.clear();
+    scanStarts.clear();
   }
 
   CurrentKeySpace currentKeys() {
@@ -123,6 +131,7 @@ final class ApplierView implements AutoCloseable {
         blocks.publish(),
         isRebasing ? new RecordCache(0) : cache,
         isRebasing ? PastCounts.NONE : pastCounts,
+        scanStarts.publish(),
         auth,
         metadataHash.sum(),
         eventHashes.publish(committedState.currentRevision()),

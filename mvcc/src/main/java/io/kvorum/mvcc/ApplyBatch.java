@@ -144,6 +144,7 @@ public final class ApplyBatch {
   /// defragmentation also erases the values that the new start of the window has replaced.
   public void purge(long revision) {
     checkNoOpenTxn();
+    view.clearReadCaches();
     view.retainFrom(Math.min(revision, view.counters.compactedRevision));
     StateRecord.Retention start = view.counters.retention;
     if (start.revision() <= view.nextUsed(revision)) {

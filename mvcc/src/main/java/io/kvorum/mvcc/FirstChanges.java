@@ -2,7 +2,6 @@ package io.kvorum.mvcc;
 
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryIterator;
-import io.kvorum.mvcc.rocks.HistoryTable;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;

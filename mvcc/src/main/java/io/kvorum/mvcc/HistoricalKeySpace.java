@@ -2,7 +2,6 @@ package io.kvorum.mvcc;
 
 import io.kvorum.mvcc.rocks.BlockCounts;
 import io.kvorum.mvcc.rocks.ColumnFamily;
-import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryIterator;
 import io.kvorum.mvcc.rocks.HistoryTable;
 import io.kvorum.mvcc.rocks.StateView;

@@ -30,6 +30,7 @@ final class KeyWriter {
   private final RecordHasher hasher;
   private final StoreCounters counters;
   private final EventHashSums eventHashes;
+  private final ScanStarts scanStarts;
   private @Nullable RevisionMetadata metadata; // null if unknown
   private int restoredEvents; // the number of events restored at the compacted revision
 
@@ -39,13 +40,15 @@ final class KeyWriter {
       LatestRecordLookup latestRecords,
       RecordHasher hasher,
       StoreCounters counters,
-      EventHashSums eventHashes) {
+      EventHashSums eventHashes,
+      ScanStarts scanStarts) {
     this.rows = rows;
     this.blocks = blocks;
     this.latestRecords = latestRecords;
     this.hasher = hasher;
     this.counters = counters;
     this.eventHashes = eventHashes;
+    this.scanStarts = scanStarts;
   }
 
   /// Sets the metadata of the next revision (mvcc-T1).
@@ -110,6 +113,7 @@ final class KeyWriter {
       counters.liveKeyCount++;
       counters.liveBytes += StateRecord.versionBytes(key, newRecord);
       blocks.onKeyCreated(key, newRecord.valueSize());
+      scanStarts.onCreatedOrDeleted(key);
     } else {
       releaseValue(liveRecord, newRecord.modRevision());
       int growth = newRecord.valueSize() - liveRecord.valueSize();
@@ -150,6 +154,7 @@ final class KeyWriter {
     counters.liveKeyCount--;
     counters.liveBytes -= StateRecord.versionBytes(key, liveRecord);
     blocks.onKeyRemoved(key, liveRecord.valueSize());
+    scanStarts.onCreatedOrDeleted(key);
     updateLeaseAttachment(key, liveRecord.lease(), 0);
   }
 

@@ -593,11 +593,10 @@ public final class MvccStore implements AutoCloseable {
   }
 
   int hash() {
-    return hashWithRetry(
-        txn -> {
-          PinnedState pinned = txn.pinnedState();
-          return new StoreHasher(pinned.view(), pinned.state()).hashAll(pinned.eventHashes());
-        });
+    return hashWithRetry(txn -> {
+      PinnedState pinned = txn.pinnedState();
+      return new StoreHasher(pinned.view(), pinned.state()).hashAll(pinned.eventHashes());
+    });
   }
 
   /// Runs a scan, retrying on a newer state if a concurrent compaction invalidates it (mvcc-H2).

@@ -73,6 +73,12 @@ final class PastCounts {
     }
   }
 
+  synchronized void clear() {
+    counts.clear();
+    oldestFirst.clear();
+    bytes = 0;
+  }
+
   private static ByteString copy(ByteString bytes) {
     return ByteString.copyFrom(bytes.asReadOnlyByteBuffer());
   }

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 /// deleted keys. So they race. Each row is read by the method that might still be the cheaper one.
 ///
 /// For example, a page that is 500 keys into a list is counted by scanning those keys. After 450
-/// transactions of 100 puts, the keys get a head start of 450 rows, and the history has read only 50
-/// of its 45,000 when they finish. After three single puts, the history finishes at once.
+/// transactions of 100 puts, the keys get a head start of 450 rows, and the history has read only
+/// 50 of its 45,000 when they finish. After three single puts, the history finishes at once.
 final class PastKeyCounter implements AutoCloseable {
   private final HistoricalKeySpace keys;
   private final KeyRange range;

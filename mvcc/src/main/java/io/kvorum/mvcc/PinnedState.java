@@ -21,6 +21,7 @@ final class PinnedState {
   private final BlockCounts counts;
   private final RecordCache cache;
   private final PastCounts pastCounts;
+  private final ScanStarts.Snapshot scanStarts;
   private final DecodedAuth auth;
   private final long metadataHash;
   private final EventHashSums.Snapshot eventHashes;
@@ -34,6 +35,7 @@ final class PinnedState {
       BlockCounts counts,
       RecordCache cache,
       PastCounts pastCounts,
+      ScanStarts.Snapshot scanStarts,
       DecodedAuth auth,
       long metadataHash,
       EventHashSums.Snapshot eventHashes,
@@ -44,6 +46,7 @@ final class PinnedState {
     this.counts = counts;
     this.cache = cache;
     this.pastCounts = pastCounts;
+    this.scanStarts = scanStarts;
     this.auth = auth;
     this.metadataHash = metadataHash;
     this.eventHashes = eventHashes;
@@ -124,7 +127,7 @@ final class PinnedState {
   }
 
   CurrentKeySpace currentKeys(StateView rows) {
-    return new CurrentKeySpace(rows, counts, cache, state.currentRevision());
+    return new CurrentKeySpace(scanStarts.applyTo(rows), counts, cache, state.currentRevision());
   }
 
   HistoricalKeySpace historicalKeys(Revision end, CachePolicy cachePolicy) {

@@ -1,6 +1,5 @@
 package io.kvorum.mvcc;
 
-import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import io.kvorum.mvcc.rocks.ValueRef;
 import java.lang.invoke.MethodHandles;

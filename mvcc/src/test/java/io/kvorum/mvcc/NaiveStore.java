@@ -1,19 +1,19 @@
 package io.kvorum.mvcc;
 
-import io.kvorum.mvcc.rocks.KeyLayout;
-import io.kvorum.mvcc.rocks.RowCursor;
-import io.kvorum.mvcc.rocks.ColumnFamily;
-import io.kvorum.mvcc.rocks.StateView;
-import java.util.Arrays;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.LogScript.Entry;
 import io.kvorum.mvcc.LogScript.Op;
+import io.kvorum.mvcc.rocks.ColumnFamily;
+import io.kvorum.mvcc.rocks.KeyLayout;
 import io.kvorum.mvcc.rocks.RevisionMetadata;
+import io.kvorum.mvcc.rocks.RowCursor;
+import io.kvorum.mvcc.rocks.StateView;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
@@ -338,12 +338,13 @@ final class NaiveStore {
     try (RowCursor rows = view.scan(family, new byte[0], null)) {
       for (; rows.isValid(); rows.next()) {
         if (!Arrays.equals(rows.key(), KeyLayout.stateKey())) {
-          sum += h64(out -> {
-            out.writeByte(kind);
-            out.writeByte(rows.key().length);
-            out.write(rows.key());
-            out.write(rows.value());
-          });
+          sum +=
+              h64(out -> {
+                out.writeByte(kind);
+                out.writeByte(rows.key().length);
+                out.write(rows.key());
+                out.write(rows.value());
+              });
         }
       }
     }

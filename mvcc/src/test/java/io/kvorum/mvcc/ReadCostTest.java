@@ -1,12 +1,13 @@
 package io.kvorum.mvcc;
 
-import io.kvorum.mvcc.rocks.StateView;
 import static io.kvorum.mvcc.TestStore.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.rocks.ReadLimit;
+import io.kvorum.mvcc.rocks.StateView;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,8 +21,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Pins what the cost of a read may grow with (spec/mvcc.md §14). Each read must stay within the
@@ -30,6 +33,8 @@ class ReadCostTest {
   private static final int PAGE = 100;
   private static final String LARGE_VALUE = "v".repeat(4_000);
   private static final KeyRange PODS = KeyRange.prefix(bytes("pod/"));
+  private static final RangeQuery HEAD =
+      RangeQuery.all(KeyRange.prefix(bytes("queue/"))).withLimit(1);
 
   private TestStore store;
 
@@ -244,6 +249,80 @@ class ReadCostTest {
     try (ReadTxn txn = store.store().read()) {
       assertThat(txn.hash()).isEqualTo(hash);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1_000, 10_000})
+  void headOfABusyQueue_afterAnyNumberOfItems_skipsOnlyThoseSinceTheLastRead(int consumed) {
+    putEach(consumed + 5, ReadCostTest::item, "v");
+    inBatches(consumed, (txn, i) -> txn.deleteRange(TestStore.single(item(i))));
+    assertThat(store.range(HEAD, 0).count()).isEqualTo(5);
+
+    for (int i = consumed; i < consumed + 50; i++) {
+      store.put(item(i + 5), "v");
+      store.delete(item(i));
+      RangeResult head;
+      try (ReadTxn txn = store.store().read()) {
+        head = readHeadSkippingLittle(txn);
+      }
+
+      assertThat(head.kvs().getFirst().key()).isEqualTo(bytes(item(i + 1)));
+      assertThat(head.count()).isEqualTo(5);
+    }
+  }
+
+  @Test
+  void headOfAQueue_inAnEarlierStateThanTheLastRead_skipsLittleAndIsThatStatesHead() {
+    putEach(505, ReadCostTest::item, "v");
+    inBatches(500, (txn, i) -> txn.deleteRange(TestStore.single(item(i))));
+
+    try (ReadTxn earlier = store.store().read()) {
+      store.delete(item(500));
+      assertThat(store.range(HEAD, 0).count()).isEqualTo(4);
+
+      assertThat(readHeadSkippingLittle(earlier).kvs().getFirst().key())
+          .isEqualTo(bytes(item(500)));
+    }
+  }
+
+  @Test
+  void headOfAQueue_afterAPurge_isNoLongerRemembered() {
+    putEach(505, ReadCostTest::item, "v");
+    inBatches(500, (txn, i) -> txn.deleteRange(TestStore.single(item(i))));
+    assertThat(store.range(HEAD, 0).count()).isEqualTo(5);
+
+    store.apply(batch -> batch.purge(1));
+
+    try (ReadTxn txn = store.store().read()) {
+      assertThatThrownBy(() -> readHeadSkippingLittle(txn))
+          .isInstanceOf(ReadLimit.ExceededException.class);
+    }
+  }
+
+  /// The sizes lie around that of the ring of [ScanStarts], and the keys around its longest.
+  @ParameterizedTest
+  @CsvSource({"0, 0", "2047, 0", "2048, 0", "5000, 0", "0, 250", "0, 251", "0, 300"})
+  void keyCreatedBeforeTheLastHead_afterAnyNumberOfOthers_isTheHead(int others, int padding) {
+    String prefix = "queue/" + "x".repeat(padding);
+    RangeQuery head = RangeQuery.all(KeyRange.prefix(bytes(prefix))).withLimit(1);
+    store.put(prefix + "7", "v");
+    assertThat(store.range(head, 0).count()).isEqualTo(1);
+    assertThat(store.range(HEAD, 0).count()).isEqualTo(1);
+
+    store.put(prefix + "3", "v");
+    store.write(txn -> putAll(txn, others, "other/"));
+
+    assertThat(store.range(head, 0).kvs().getFirst().key()).isEqualTo(bytes(prefix + "3"));
+    assertThat(store.range(HEAD, 0).kvs().getFirst().key()).isEqualTo(bytes(prefix + "3"));
+  }
+
+  private static String item(int number) {
+    return "queue/%06d".formatted(number);
+  }
+
+  private static RangeResult readHeadSkippingLittle(ReadTxn txn) {
+    txn.setLimit(new ReadLimit(ReadLimit.Tier.DISK, 20, 2_000, 10));
+    return txn.range(HEAD, 0);
   }
 
   /// The blocks describe the current keys, which can differ widely from those that are read.
