@@ -29,8 +29,6 @@ public record CallsSuite(long seed, double scale, int rounds, Pattern nameFilter
   private static final int SMALL_STORE_KEYS = 10_000;
   private static final int LARGE_STORE_KEYS = 1_000_000;
   private static final Duration ROUND_TIME = Duration.ofMillis(150);
-  private static final Duration FIRST_WARM_UP = Duration.ofMillis(700);
-  private static final Duration WARM_UP = Duration.ofMillis(200);
   static final String QUOTA_BYTES = Long.toString(32L << 30);
 
   /// Runs the suite, and returns whether the servers' responses were the same in every row.
@@ -58,15 +56,8 @@ public record CallsSuite(long seed, double scale, int rounds, Pattern nameFilter
           boolean isFirst = store.name.equals("small");
           StoreRun run =
               new StoreRun(
-                  kvorum,
-                  etcd,
-                  store,
-                  write(store, kvorum, etcd),
-                  timer,
-                  isFirst ? FIRST_WARM_UP : WARM_UP,
-                  nameFilter,
-                  report);
-          run.timeReads();
+                  kvorum, etcd, store, write(store, kvorum, etcd), timer, nameFilter, report);
+          run.timeReads(isFirst ? Call.Scope.SERIAL : Call.Scope.ONCE);
           run.timeWrites();
           if (isFirst) {
             run.timeOtherCalls();
@@ -76,10 +67,8 @@ public record CallsSuite(long seed, double scale, int rounds, Pattern nameFilter
       for (ServerKind kind : ServerKind.values()) {
         Directories.delete(directory.resolve(kind.name()));
       }
-      for (Store store : stores()) {
-        new EmbeddedRun(store, directory.resolve("embedded-" + store.name))
-            .time(timer, FIRST_WARM_UP, nameFilter, report);
-      }
+      new EmbeddedRun(stores().getFirst(), directory.resolve("embedded"))
+          .time(timer, nameFilter, report);
     }
     report.write(
         Files.createDirectories(results).resolve("compare-calls.md"),

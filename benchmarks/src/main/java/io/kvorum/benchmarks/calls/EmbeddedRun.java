@@ -7,7 +7,6 @@ import io.kvorum.embedded.DurableMember;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -19,7 +18,7 @@ record EmbeddedRun(Store store, Path directory) {
   private static final String VIA = "embedded";
 
   /// Does nothing unless the filter matches the interface and the store.
-  void time(RowTimer timer, Duration warmUp, Pattern nameFilter, CallsReport report)
+  void time(RowTimer timer, Pattern nameFilter, CallsReport report)
       throws IOException, InterruptedException {
     if (!nameFilter.matcher(VIA + "; " + store.name).find()) {
       return;
@@ -35,7 +34,7 @@ record EmbeddedRun(Store store, Path directory) {
               .map(call -> row(call, client))
               .toList();
       for (Row row : rows) {
-        timer.warmUp(row, warmUp);
+        timer.warmUp(row);
       }
       for (Row row : rows) {
         report.add(timer.measure(row));

@@ -63,11 +63,11 @@ final class Operations {
 
   /// Returns the calls that read the whole store. They must precede the timed writes, after which
   /// the stores differ in size.
-  static List<Call> onStore() {
+  static List<Call> onStore(Call.Scope scope) {
     return List.of(
         Call.of(
             "HashKV",
-            ONCE,
+            scope,
             SUCCESS,
             (client, _) ->
                 List.of(
@@ -75,7 +75,7 @@ final class Operations {
                         MaintenanceGrpc.getHashKVMethod(), HashKVRequest.getDefaultInstance()))),
         Call.of(
             "Hash",
-            ONCE,
+            scope,
             SUCCESS,
             (client, _) ->
                 List.of(
@@ -83,7 +83,7 @@ final class Operations {
                         MaintenanceGrpc.getHashMethod(), HashRequest.getDefaultInstance()))),
         Call.of(
             "Snapshot",
-            ONCE,
+            scope,
             SUCCESS,
             (client, _) ->
                 client.callForAll(

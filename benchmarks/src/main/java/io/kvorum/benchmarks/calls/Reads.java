@@ -125,13 +125,29 @@ record Reads(Store store, Store.Revisions revisions) {
                         LeaseLeasesRequest.getDefaultInstance()))));
   }
 
-  /// This one changes the history, so it follows all other reads.
+  /// Lists at one of the first revisions of [Store#writeChurn], which began after `revision`.
+  Call listAfterChurn(long revision) {
+    return Call.of(
+        "list of 20,000 keys in pages, after large transactions and a large delete",
+        CONCURRENT,
+        EXACT,
+        (client, random) ->
+            list(
+                client,
+                store
+                    .objects
+                    .anyRange(20_000, random)
+                    .setRevision(revision + random.nextInt(300))));
+  }
+
+  /// This one changes the history, so it follows all other reads. etcd's time grows with the square
+  /// of the keys, and would be minutes for all of the large store.
   Call listBesideWrites() {
     return Call.of(
-        "list of all keys in pages, beside 1,000 writes/s",
+        "list of a quarter of the keys in pages, beside 1,000 writes/s",
         ONCE,
         EXACT,
-        (client, _) -> {
+        (client, random) -> {
           PutRequest put = store.busy.put(0).setValue(store.busy.first()).build();
           try (ScheduledExecutorService writer = Executors.newSingleThreadScheduledExecutor()) {
             var _ =
@@ -140,7 +156,7 @@ record Reads(Store store, Store.Revisions revisions) {
                     0,
                     WRITE_INTERVAL.toNanos(),
                     TimeUnit.NANOSECONDS);
-            return list(client, store.objects.all());
+            return list(client, store.objects.anyRange(store.objects.count() / 4, random));
           }
         });
   }

@@ -3,6 +3,7 @@ package io.kvorum.benchmarks.calls;
 import io.kvorum.benchmarks.load.ProcessUsage;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.random.RandomGenerator;
 
@@ -28,6 +29,20 @@ record Row(
     /// Returns NaN if there is no process to measure.
     double cpuSeconds() throws IOException {
       return pid == NO_PROCESS ? Double.NaN : ProcessUsage.of(pid).cpuSeconds();
+    }
+
+    /// Returns the CPU time of the JIT compilers of that process, and of this one.
+    double compilerSeconds() throws IOException {
+      long clientPid = ProcessHandle.current().pid();
+      return compilerSeconds(clientPid)
+          + (pid == NO_PROCESS || pid == clientPid ? 0 : compilerSeconds(pid));
+    }
+
+    private static double compilerSeconds(long pid) throws IOException {
+      return ProcessUsage.cpuSecondsByThread(pid).entrySet().stream()
+          .filter(thread -> thread.getKey().contains("CompilerThre")) // Linux cuts the names
+          .mapToDouble(Map.Entry::getValue)
+          .sum();
     }
   }
 

@@ -5,8 +5,10 @@ import io.kvorum.benchmarks.calls.Row.Side;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -15,12 +17,34 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
-/// Measures rows. The two sides of a row take turns, and get the same random requests.
+/// Measures rows. The two sides of a row take turns, and get random requests of the same kind.
+///
+/// A round counts only if the JIT compilers were quiet. Any other is further warm-up.
 final class RowTimer implements AutoCloseable {
+  /// HotSpot passes a method to C2 after 5,000 calls. Before that, it can be quiet and still slow.
+  private static final int WARM_OPERATIONS = 6_000;
+
+  /// A call that is too slow for that many operations in this time spends most of it in loops,
+  /// which reach C2 sooner, or in code that all calls share.
+  private static final Duration WARM_UP = Duration.ofMillis(1_500);
+
+  /// One and a half of the kernel's steps, because a short compilation can be counted as a whole
+  /// one.
+  private static final double QUIET_COMPILER_SECONDS = 0.015;
+
+  /// The time for repeated rounds, which bounds that of a run. The first rows need most of it, for
+  /// the code that all calls share.
+  private static final Duration FIRST_REPETITIONS = Duration.ofSeconds(60);
+
+  private static final Duration REPETITIONS_PER_ROW = Duration.ofMillis(300);
+
+  private final Set<List<String>> warmCalls = new HashSet<>();
   private final ExecutorService threads = Executors.newCachedThreadPool();
   private final long seed;
+  private final SplittableRandom warmUpSeeds;
   private final int rounds;
   private final Duration roundTime;
+  private long repetitionNanos = FIRST_REPETITIONS.toNanos(); // what is left
 
   /// @param millis the time of an operation: with several clients, the interval between two
   ///   completions
@@ -40,20 +64,28 @@ final class RowTimer implements AutoCloseable {
 
   RowTimer(long seed, int rounds, Duration roundTime) {
     this.seed = seed;
+    this.warmUpSeeds = new SplittableRandom(~seed);
     this.rounds = rounds;
     this.roundTime = roundTime;
   }
 
-  /// Gives the JVMs something to compile. etcd needs only its caches filled, which its first run
-  /// does.
-  void warmUp(Row row, Duration duration) throws IOException, InterruptedException {
-    if (row.scope() != Call.Scope.ONCE) {
-      run(row.kvorum(), row.clients(), duration, ~seed);
+  /// Gives the JVMs something to compile, at length if the call is new to this interface. etcd
+  /// needs only its caches filled, which its first run does.
+  void warmUp(Row row) throws IOException, InterruptedException {
+    if (row.scope() == Call.Scope.ONCE || row.kvorum().pid() == Side.NO_PROCESS) {
+      return;
     }
+    long operations = warmCalls.add(List.of(row.call(), row.via())) ? 0 : WARM_OPERATIONS;
+    long deadlineNanos = System.nanoTime() + WARM_UP.toNanos();
+    do {
+      operations +=
+          run(row.kvorum(), row.clients(), roundTime, warmUpSeeds.nextLong()).operations();
+    } while (operations < WARM_OPERATIONS && System.nanoTime() < deadlineNanos);
   }
 
   /// The first operation of each side is compared. It is also the result if the row runs only once.
   Result measure(Row row) throws IOException, InterruptedException {
+    repetitionNanos += REPETITIONS_PER_ROW.toNanos();
     List<Side> sides = Stream.concat(Stream.of(row.kvorum()), row.baseline().stream()).toList();
     List<List<Round>> measured = sides.stream().<List<Round>>map(_ -> new ArrayList<>()).toList();
     for (int round = 0; round <= (row.scope() == Call.Scope.ONCE ? 0 : rounds); round++) {
@@ -64,7 +96,7 @@ final class RowTimer implements AutoCloseable {
             .add(
                 round == 0
                     ? run(sides.get(i), 1, Duration.ZERO, roundSeed)
-                    : run(sides.get(i), row.clients(), roundTime, roundSeed));
+                    : runUntilQuiet(sides.get(i), row.clients(), roundSeed));
       }
     }
     return new Result(
@@ -77,6 +109,24 @@ final class RowTimer implements AutoCloseable {
                     .findDifference(
                         measured.getLast().getFirst().responses(),
                         measured.getFirst().getFirst().responses())));
+  }
+
+  /// A repetition has other requests, so that it finds nothing of the discarded round in a cache.
+  private Round runUntilQuiet(Side side, int clients, long roundSeed)
+      throws IOException, InterruptedException {
+    for (long requests = roundSeed; ; requests = warmUpSeeds.nextLong()) {
+      double before = side.compilerSeconds();
+      Round round = run(side, clients, roundTime, requests);
+      double roundTimes = (double) round.nanos() / roundTime.toNanos();
+      if (side.compilerSeconds() - before <= QUIET_COMPILER_SECONDS * roundTimes) {
+        return round;
+      }
+      if (round.nanos() > repetitionNanos) {
+        System.out.println("a round of the next row counts although a compiler was busy");
+        return round;
+      }
+      repetitionNanos -= round.nanos();
+    }
   }
 
   /// CPU time is summed, because the kernel counts it in steps of 10 ms.

@@ -1,6 +1,7 @@
 package io.kvorum.benchmarks.calls;
 
 import io.kvorum.proto.etcd.CompactionRequest;
+import io.kvorum.proto.etcd.DeleteRangeRequest;
 import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.LeaseGrantRequest;
 import io.kvorum.proto.etcd.LeaseGrantResponse;
@@ -29,6 +30,7 @@ final class Store {
   static final int HOT_VERSIONS = 200;
   private static final int PUTS_PER_TXN = 125;
   private static final int LARGE_PUTS_PER_TXN = 25;
+  private static final int ITEMS_PER_TXN = 100;
   private static final long STRIDE = 2_654_435_761L;
 
   final String name;
@@ -39,6 +41,7 @@ final class Store {
   final Keys hot;
   final Keys busy;
   final Keys quiet;
+  final Keys queue;
   final long sharedLease;
 
   /// The revisions at which steps of the history ended.
@@ -65,6 +68,7 @@ final class Store {
     busy = new Keys(root + "busy/", 500, 4_000, random.nextLong());
     quiet = new Keys(root + "quiet/", 200, 100, random.nextLong());
     sharedLease = random.nextLong(1, Long.MAX_VALUE / 2);
+    queue = new Keys(root + "queue/", 30_000, 20, random.nextLong());
   }
 
   /// Writes the store, and compacts whatever the server had before.
@@ -94,6 +98,23 @@ final class Store {
                 : busy.put(i % busy.count()).setValue(busy.first()));
     return new Revisions(
         midHot, beforeBusy, beforeSingle, put(client, quiet.count(), 1, quiet::put));
+  }
+
+  /// Fills a queue in large transactions, and empties it again: the first half with one delete, and
+  /// the second key by key.
+  void writeChurn(Client client) {
+    put(client, queue.count(), ITEMS_PER_TXN, queue::put);
+    int half = queue.count() / 2;
+    client.call(
+        KVGrpc.getDeleteRangeMethod(),
+        DeleteRangeRequest.newBuilder().setKey(queue.first()).setRangeEnd(queue.key(half)).build());
+    for (int first = half; first < queue.count(); first += ITEMS_PER_TXN) {
+      TxnRequest.Builder txn = TxnRequest.newBuilder();
+      IntStream.range(first, first + ITEMS_PER_TXN)
+          .forEach(
+              i -> txn.addSuccessBuilder().getRequestDeleteRangeBuilder().setKey(queue.key(i)));
+      client.call(KVGrpc.getTxnMethod(), txn.build());
+    }
   }
 
   private void writeExpiredEvents(Client client) {

@@ -4,7 +4,6 @@ import io.kvorum.benchmarks.calls.Call.Scope;
 import io.kvorum.benchmarks.calls.Row.Side;
 import io.kvorum.benchmarks.load.ProcessUsage;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -22,12 +21,12 @@ record StoreRun(
     Store store,
     Store.Revisions revisions,
     RowTimer timer,
-    Duration warmUp,
     Pattern nameFilter,
     CallsReport report) {
   private static final int MANY_CLIENTS = 16;
 
-  void timeReads() throws IOException, InterruptedException {
+  /// @param wholeStore how the calls that read the whole store are timed
+  void timeReads(Scope wholeStore) throws IOException, InterruptedException {
     timeEverywhere(
         concat(new Reads(store, revisions).calls(), new Watches(store, revisions).resuming()));
     time(
@@ -35,12 +34,15 @@ record StoreRun(
             .calls().stream()
                 .map(call -> row(call, "admin API", 1, kvorum.overGrpc(call), Optional.empty()))
                 .toList());
-    timeEverywhere(Operations.onStore());
+    timeEverywhere(Operations.onStore(wholeStore));
   }
 
   void timeWrites() throws IOException, InterruptedException {
-    timeEverywhere(
-        List.of(new Reads(store, revisions).listBesideWrites(), Operations.compaction(revisions)));
+    Reads reads = new Reads(store, revisions);
+    long beforeChurn = kvorum.revision();
+    List.of(kvorum, etcd).forEach(server -> store.writeChurn(server.client()));
+    timeEverywhere(List.of(reads.listAfterChurn(beforeChurn), new Writes(store).queue()));
+    timeEverywhere(List.of(reads.listBesideWrites(), Operations.compaction(revisions)));
     timeEverywhere(concat(new Writes(store).calls(), new Watches(store, revisions).live()));
     try (Tools tools = new Tools(kvorum, store)) {
       time(tools.rows(MANY_CLIENTS));
@@ -86,8 +88,8 @@ record StoreRun(
   /// All rows warm up before any is measured, so that the compiler has seen every path.
   private void time(List<Row> all) throws IOException, InterruptedException {
     List<Row> rows = all.stream().filter(row -> nameFilter.matcher(row.name()).find()).toList();
-    for (Row row : rows) {
-      timer.warmUp(row, warmUp);
+    for (Row row : rows.reversed()) { // many clients first, because they get more done
+      timer.warmUp(row);
     }
     if (!rows.isEmpty()) {
       ProcessUsage.awaitIdle(kvorum.pid);

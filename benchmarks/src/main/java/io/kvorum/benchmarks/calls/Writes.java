@@ -1,6 +1,8 @@
 package io.kvorum.benchmarks.calls;
 
 import static io.kvorum.benchmarks.calls.Call.Scope.CONCURRENT;
+import static io.kvorum.benchmarks.calls.Call.Scope.SERIAL;
+import static io.kvorum.benchmarks.calls.Check.SUCCESS;
 import static io.kvorum.benchmarks.calls.Check.WITHOUT_REVISIONS;
 
 import com.google.protobuf.ByteString;
@@ -17,6 +19,7 @@ import io.kvorum.proto.etcd.LeaseGrpc;
 import io.kvorum.proto.etcd.LeaseKeepAliveRequest;
 import io.kvorum.proto.etcd.LeaseRevokeRequest;
 import io.kvorum.proto.etcd.PutRequest;
+import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.lock.LockGrpc;
 import io.kvorum.proto.lock.LockRequest;
@@ -24,6 +27,7 @@ import io.kvorum.proto.lock.LockResponse;
 import io.kvorum.proto.lock.UnlockRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 
 /// The calls that write keys, and those of leases, locks and elections.
@@ -76,6 +80,25 @@ record Writes(Store store) {
         write("10 of LeaseKeepAlive", (client, _) -> keepAlive(client)),
         write("Lock and Unlock", this::lock),
         write("Campaign, Proclaim, Leader, Observe and Resign", this::elect));
+  }
+
+  /// Continues the queue that [Store#writeChurn] has emptied. The servers get different items.
+  Call queue() {
+    Keys queue = store.queue;
+    AtomicInteger tail = new AtomicInteger(queue.count());
+    return Call.of(
+        "put to a busy queue, get of its head, and delete",
+        SERIAL,
+        SUCCESS,
+        (client, _) -> {
+          client.call(KVGrpc.getPutMethod(), queue.put(tail.getAndIncrement()).build());
+          RangeResponse head =
+              client.call(KVGrpc.getRangeMethod(), queue.all().setLimit(1).build()).parse();
+          return List.of(
+              client.call(
+                  KVGrpc.getDeleteRangeMethod(),
+                  DeleteRangeRequest.newBuilder().setKey(head.getKvs(0).getKey()).build()));
+        });
   }
 
   private static Call write(String name, Call.Operation<GrpcClient> operation) {

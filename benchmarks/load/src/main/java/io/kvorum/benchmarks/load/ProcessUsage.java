@@ -41,8 +41,8 @@ public record ProcessUsage(double cpuSeconds, long residentBytes, long peakBytes
         String stat = Files.readString(thread.resolve("stat"));
         String name = stat.substring(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
         seconds.merge(name.replaceAll("[-#]?\\d+$", ""), cpuSeconds(stat), Double::sum);
-      } catch (NoSuchFileException e) {
-        // The thread just exited.
+      } catch (IOException e) {
+        // The thread has exited, before its file was opened or afterward.
       }
     }
     return seconds;
