@@ -246,8 +246,27 @@ class ReadCostTest {
     }
 
     store.restart(); // forgets the sums
+    assertThat(hash()).isEqualTo(hash);
+  }
+
+  @Test
+  void hashOfTheStore_afterARollbackAndOtherChanges_isTheSameAsAfterARestart() {
+    ApplyBatch abandoned = store.store().newBatch();
+    TestStore.write(abandoned, txn -> putAll(txn, 5_000, "pod/"));
+    TestStore.write(abandoned, txn -> putAll(txn, 1, "pod/"));
+    abandoned.rollback();
+    putEach(3, i -> "other/" + i, "v");
+    store.compact(2);
+
+    int hash = hash();
+
+    store.restart();
+    assertThat(hash()).isEqualTo(hash);
+  }
+
+  private int hash() {
     try (ReadTxn txn = store.store().read()) {
-      assertThat(txn.hash()).isEqualTo(hash);
+      return txn.hash();
     }
   }
 
@@ -314,6 +333,19 @@ class ReadCostTest {
 
     assertThat(store.range(head, 0).kvs().getFirst().key()).isEqualTo(bytes(prefix + "3"));
     assertThat(store.range(HEAD, 0).kvs().getFirst().key()).isEqualTo(bytes(prefix + "3"));
+  }
+
+  @Test
+  void rangeWithAVeryLongStart_readAgain_hasNoEarlierKey() {
+    String start = "x".repeat(300);
+    store.put(start.substring(1), "earlier");
+    store.put(start, "v");
+    RangeQuery query = RangeQuery.all(KeyRange.prefix(bytes(start)));
+
+    RangeResult first = store.range(query, 0);
+
+    assertThat(first.count()).isEqualTo(1);
+    assertThat(store.range(query, 0)).isEqualTo(first);
   }
 
   private static String item(int number) {
