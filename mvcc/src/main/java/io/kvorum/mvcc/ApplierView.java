@@ -21,6 +21,8 @@ final class ApplierView implements AutoCloseable {
   private final long cacheBytes;
   private RecordCache cache;
   private final PastCounts pastCounts = new PastCounts(PastCounts.DEFAULT_BYTES);
+  private final ScanStarts scanStarts = new ScanStarts();
+  private final EventHashSums eventHashes;
   final StoreCounters counters;
   final KeyWriter keyWriter;
   MetadataHash metadataHash;
@@ -44,7 +46,9 @@ final class ApplierView implements AutoCloseable {
     this.cache = new RecordCache(cacheBytes);
     this.latestRecords = new LatestRecordLookup(rows, hasher, cache);
     this.counters = new StoreCounters(state);
-    this.keyWriter = new KeyWriter(rows, blocks, latestRecords, hasher, counters);
+    this.eventHashes = new EventHashSums(state.currentRevision(), options.eventsPerHashMark());
+    this.keyWriter =
+        new KeyWriter(rows, blocks, latestRecords, hasher, counters, eventHashes, scanStarts);
   }
 
   private static boolean hasRebaseMarker(StateBatch rows) {
@@ -57,6 +61,12 @@ final class ApplierView implements AutoCloseable {
   void replaceCache() {
     cache = new RecordCache(cacheBytes);
     latestRecords.setCache(cache);
+  }
+
+  /// Clears the caches that name keys which readers have come across, for a purge.
+  void clearReadCaches() {
+    pastCounts.clear();
+    scanStarts.clear();
   }
 
   CurrentKeySpace currentKeys() {
@@ -121,8 +131,10 @@ final class ApplierView implements AutoCloseable {
         blocks.publish(),
         isRebasing ? new RecordCache(0) : cache,
         isRebasing ? PastCounts.NONE : pastCounts,
+        scanStarts.publish(),
         auth,
         metadataHash.sum(),
+        eventHashes.publish(committedState.currentRevision()),
         isRebasing);
   }
 
@@ -133,6 +145,7 @@ final class ApplierView implements AutoCloseable {
     blocks.revert();
     latestRecords.clear();
     counters.reset(committedState);
+    eventHashes.revert(committedState.currentRevision());
     metadataHash = MetadataHash.of(rows);
     isRebasing = hasRebaseMarker(rows);
   }

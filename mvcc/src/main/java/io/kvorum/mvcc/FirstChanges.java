@@ -2,7 +2,6 @@ package io.kvorum.mvcc;
 
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryIterator;
-import io.kvorum.mvcc.rocks.HistoryTable;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
@@ -56,10 +55,7 @@ final class FirstChanges implements AutoCloseable {
 
   private HistoryIterator scan() {
     if (scan == null) {
-      Revision historyEnd = keys.historyEnd();
-      scan =
-          new HistoryTable(keys.view())
-              .scanUpTo(keys.end().main(), historyEnd.main(), historyEnd.sub());
+      scan = keys.scanLaterRevisions();
     }
     return scan;
   }

@@ -21,8 +21,10 @@ final class PinnedState {
   private final BlockCounts counts;
   private final RecordCache cache;
   private final PastCounts pastCounts;
+  private final ScanStarts.Snapshot scanStarts;
   private final DecodedAuth auth;
   private final long metadataHash;
+  private final EventHashSums.Snapshot eventHashes;
   private final boolean isRebasing;
   private final AtomicInteger refCount = new AtomicInteger(1);
 
@@ -33,8 +35,10 @@ final class PinnedState {
       BlockCounts counts,
       RecordCache cache,
       PastCounts pastCounts,
+      ScanStarts.Snapshot scanStarts,
       DecodedAuth auth,
       long metadataHash,
+      EventHashSums.Snapshot eventHashes,
       boolean isRebasing) {
     this.state = state;
     this.version = version;
@@ -42,8 +46,10 @@ final class PinnedState {
     this.counts = counts;
     this.cache = cache;
     this.pastCounts = pastCounts;
+    this.scanStarts = scanStarts;
     this.auth = auth;
     this.metadataHash = metadataHash;
+    this.eventHashes = eventHashes;
     this.isRebasing = isRebasing;
   }
 
@@ -96,6 +102,10 @@ final class PinnedState {
     return metadataHash;
   }
 
+  EventHashSums.Snapshot eventHashes() {
+    return eventHashes;
+  }
+
   /// Returns the database that holds this state.
   StateDb database() {
     return view.database();
@@ -117,7 +127,7 @@ final class PinnedState {
   }
 
   CurrentKeySpace currentKeys(StateView rows) {
-    return new CurrentKeySpace(rows, counts, cache, state.currentRevision());
+    return new CurrentKeySpace(scanStarts.applyTo(rows), counts, cache, state.currentRevision());
   }
 
   HistoricalKeySpace historicalKeys(Revision end, CachePolicy cachePolicy) {

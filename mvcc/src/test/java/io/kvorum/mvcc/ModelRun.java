@@ -1,5 +1,6 @@
 package io.kvorum.mvcc;
 
+import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -261,6 +262,8 @@ final class ModelRun implements AutoCloseable {
         checkRetained(txn);
         checkRejections(txn, compacted);
         checkCursor(txn, revision);
+        checkPages(txn, revision);
+        assertThat(txn.hash()).isEqualTo(model.hash(txn.pinnedState().view()));
       }
       if (random.nextInt(8) == 0) {
         checkHistory(txn, Math.max(2, random.nextInt(3) == 0 ? oldest : revision));
@@ -268,8 +271,6 @@ final class ModelRun implements AutoCloseable {
       if (random.nextInt(32) == 0) {
         assertThat(txn.hashKv(revision))
             .isEqualTo(new HashResult(model.hashKv(revision), compacted, revision));
-        assertThat(txn.hashWithEvents(revision))
-            .isEqualTo(new HashResult(model.hashWithEvents(revision), compacted, revision));
         checkNotAltered();
       }
     }
@@ -320,6 +321,19 @@ final class ModelRun implements AutoCloseable {
       kvs.addAll(cursor.next(random.nextInt(1, 5), random.nextInt(1, 40)));
     }
     assertThat(new RangeResult(kvs, cursor.isTruncated(), cursor.count())).isEqualTo(expected);
+  }
+
+  /// Reads ranges with the same end and ever later starts, whose counts build on each other.
+  private void checkPages(ReadTxn txn, long revision) {
+    Optional<ByteString> end = script.range(random).end();
+    for (ByteString start : script.keys().stream().sorted(KEY_ORDER).toList()) {
+      if (random.nextInt(3) == 0) {
+        RangeQuery page = RangeQuery.all(new KeyRange(start, end)).withLimit(1);
+        assertThat(txn.range(page, revision))
+            .as("%s at %d", page, revision)
+            .isEqualTo(model.read(page, revision));
+      }
+    }
   }
 
   private void checkHistory(ReadTxn txn, long from) {

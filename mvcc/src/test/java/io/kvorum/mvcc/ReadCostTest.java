@@ -2,10 +2,12 @@ package io.kvorum.mvcc;
 
 import static io.kvorum.mvcc.TestStore.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.rocks.ReadLimit;
+import io.kvorum.mvcc.rocks.StateView;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,8 +21,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Pins what the cost of a read may grow with (spec/mvcc.md §14). Each read must stay within the
@@ -29,6 +33,8 @@ class ReadCostTest {
   private static final int PAGE = 100;
   private static final String LARGE_VALUE = "v".repeat(4_000);
   private static final KeyRange PODS = KeyRange.prefix(bytes("pod/"));
+  private static final RangeQuery HEAD =
+      RangeQuery.all(KeyRange.prefix(bytes("queue/"))).withLimit(1);
 
   private TestStore store;
 
@@ -48,14 +54,78 @@ class ReadCostTest {
     putEach(size, i -> "pod/%06d".formatted(i), "v");
     long revision = store.store().currentRevision();
     putEach(size / 2, i -> i % 100 == 0 ? "pod/%06d-new".formatted(i) : "other/" + i, "v");
+
+    assertPagesAreFlat(size, revision, 3 * PAGE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {20, 90})
+  void pagesAtAPastRevision_afterLargeTransactions_readOnlyTheirKeys(int transactions) {
+    putEach(2_000, i -> "pod/%06d".formatted(i), "v");
+    long revision = store.store().currentRevision();
+    inBatches(transactions, (txn, i) -> putAll(txn, 100, "other/" + i + "/"));
+
+    assertPagesAreFlat(2_000, revision, 3 * PAGE + 10);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2_000, 10_000})
+  void pagesAtAPastRevision_afterOneLargeDelete_readOnlyTheirKeys(int size) {
+    putEach(2_000, i -> "pod/%06d".formatted(i), "v");
+    store.write(txn -> putAll(txn, size, "other/"));
+    long revision = store.store().currentRevision();
+    store.write(txn -> txn.deleteRange(KeyRange.prefix(bytes("other/"))));
+
+    assertPagesAreFlat(2_000, revision, 3 * PAGE + 10);
+  }
+
+  /// Lists the pods, and limits the rows of each page but the first.
+  private void assertPagesAreFlat(int pods, long revision, int rowsPerPage) {
     RangeResult page = store.range(RangeQuery.all(PODS).withLimit(PAGE), revision);
-
-    for (int listed = PAGE; page.more(); listed += PAGE) {
+    for (int listed = PAGE; listed < pods; listed += PAGE) {
       RangeQuery next = RangeQuery.all(PODS.after(page.kvs().getLast().key())).withLimit(PAGE);
-      page = within(3 * PAGE, 20_000, txn -> txn.range(next, revision));
+      page = within(rowsPerPage, 20_000, txn -> txn.range(next, revision));
 
-      assertThat(page.count()).isEqualTo(size - listed);
+      assertThat(page.count()).isEqualTo(pods - listed);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2_000, 10_000})
+  void countAtAPastRevision_afterOneLargeTransaction_readsAFewRowsForEachKey(int size) {
+    putEach(PAGE, i -> "pod/" + i, "v");
+    long revision = store.store().currentRevision();
+    store.write(txn -> putAll(txn, size, "other/"));
+
+    long count = within(3 * PAGE + 10, 20_000, txn -> txn.count(PODS, revision));
+
+    assertThat(count).isEqualTo(PAGE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2_000, 10_000})
+  void countAtAPastRevision_afterFewChanges_readsOnlyThoseAndAFewBlocks(int size) {
+    store.write(txn -> putAll(txn, size, "pod/"));
+    long revision = store.store().currentRevision();
+    store.write(txn -> putAll(txn, 20, "pod/new"));
+
+    long count = within(1_600, 20_000, txn -> txn.count(PODS, revision));
+
+    assertThat(count).isEqualTo(size);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {4_000, 10_000})
+  void countOfTheLastKeysAtAPastRevision_afterThatOfAll_readsNoneOfTheOthers(int size) {
+    store.write(txn -> putAll(txn, size, "pod/"));
+    long revision = store.store().currentRevision();
+    store.write(txn -> putAll(txn, size, "other/"));
+    assertThat(store.range(RangeQuery.all(PODS).withLimit(1), revision).count()).isEqualTo(size);
+    KeyRange last = PODS.after(bytes("pod/%06d".formatted(size - 11)));
+
+    long count = within(50, 2_000, txn -> txn.count(last, revision));
+
+    assertThat(count).isEqualTo(10);
   }
 
   @ParameterizedTest
@@ -160,6 +230,131 @@ class ReadCostTest {
         within(75 * PAGE, 700_000, txn -> txn.range(RangeQuery.all(PODS), revision));
 
     assertThat(result.kvs()).hasSize(PAGE).allMatch(kv -> kv.value().equals(bytes("old")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {10_000, 30_000})
+  void hashOfTheStore_ofAnySize_scansOnlyTheEventsUpToTheNextMark(int size) {
+    inBatches(size / 100, (txn, i) -> putAll(txn, 100, "pod/" + i + "/"));
+    store.compact(10);
+
+    int hash;
+    try (ReadTxn txn = store.store().read()) {
+      PinnedState pinned = txn.pinnedState();
+      StateView rows = pinned.view().withLimit(limit(4_200, 400_000));
+      hash = new StoreHasher(rows, pinned.state()).hashAll(pinned.eventHashes());
+    }
+
+    store.restart(); // forgets the sums
+    assertThat(hash()).isEqualTo(hash);
+  }
+
+  @Test
+  void hashOfTheStore_afterARollbackAndOtherChanges_isTheSameAsAfterARestart() {
+    ApplyBatch abandoned = store.store().newBatch();
+    TestStore.write(abandoned, txn -> putAll(txn, 5_000, "pod/"));
+    TestStore.write(abandoned, txn -> putAll(txn, 1, "pod/"));
+    abandoned.rollback();
+    putEach(3, i -> "other/" + i, "v");
+    store.compact(2);
+
+    int hash = hash();
+
+    store.restart();
+    assertThat(hash()).isEqualTo(hash);
+  }
+
+  private int hash() {
+    try (ReadTxn txn = store.store().read()) {
+      return txn.hash();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1_000, 10_000})
+  void headOfABusyQueue_afterAnyNumberOfItems_skipsOnlyThoseSinceTheLastRead(int consumed) {
+    putEach(consumed + 5, ReadCostTest::item, "v");
+    inBatches(consumed, (txn, i) -> txn.deleteRange(TestStore.single(item(i))));
+    assertThat(store.range(HEAD, 0).count()).isEqualTo(5);
+
+    for (int i = consumed; i < consumed + 50; i++) {
+      store.put(item(i + 5), "v");
+      store.delete(item(i));
+      RangeResult head;
+      try (ReadTxn txn = store.store().read()) {
+        head = readHeadSkippingLittle(txn);
+      }
+
+      assertThat(head.kvs().getFirst().key()).isEqualTo(bytes(item(i + 1)));
+      assertThat(head.count()).isEqualTo(5);
+    }
+  }
+
+  @Test
+  void headOfAQueue_inAnEarlierStateThanTheLastRead_skipsLittleAndIsThatStatesHead() {
+    putEach(505, ReadCostTest::item, "v");
+    inBatches(500, (txn, i) -> txn.deleteRange(TestStore.single(item(i))));
+
+    try (ReadTxn earlier = store.store().read()) {
+      store.delete(item(500));
+      assertThat(store.range(HEAD, 0).count()).isEqualTo(4);
+
+      assertThat(readHeadSkippingLittle(earlier).kvs().getFirst().key())
+          .isEqualTo(bytes(item(500)));
+    }
+  }
+
+  @Test
+  void headOfAQueue_afterAPurge_isNoLongerRemembered() {
+    putEach(505, ReadCostTest::item, "v");
+    inBatches(500, (txn, i) -> txn.deleteRange(TestStore.single(item(i))));
+    assertThat(store.range(HEAD, 0).count()).isEqualTo(5);
+
+    store.apply(batch -> batch.purge(1));
+
+    try (ReadTxn txn = store.store().read()) {
+      assertThatThrownBy(() -> readHeadSkippingLittle(txn))
+          .isInstanceOf(ReadLimit.ExceededException.class);
+    }
+  }
+
+  /// The sizes lie around that of the ring of [ScanStarts], and the keys around its longest.
+  @ParameterizedTest
+  @CsvSource({"0, 0", "2047, 0", "2048, 0", "5000, 0", "0, 250", "0, 251", "0, 300"})
+  void keyCreatedBeforeTheLastHead_afterAnyNumberOfOthers_isTheHead(int others, int padding) {
+    String prefix = "queue/" + "x".repeat(padding);
+    RangeQuery head = RangeQuery.all(KeyRange.prefix(bytes(prefix))).withLimit(1);
+    store.put(prefix + "7", "v");
+    assertThat(store.range(head, 0).count()).isEqualTo(1);
+    assertThat(store.range(HEAD, 0).count()).isEqualTo(1);
+
+    store.put(prefix + "3", "v");
+    store.write(txn -> putAll(txn, others, "other/"));
+
+    assertThat(store.range(head, 0).kvs().getFirst().key()).isEqualTo(bytes(prefix + "3"));
+    assertThat(store.range(HEAD, 0).kvs().getFirst().key()).isEqualTo(bytes(prefix + "3"));
+  }
+
+  @Test
+  void rangeWithAVeryLongStart_readAgain_hasNoEarlierKey() {
+    String start = "x".repeat(300);
+    store.put(start.substring(1), "earlier");
+    store.put(start, "v");
+    RangeQuery query = RangeQuery.all(KeyRange.prefix(bytes(start)));
+
+    RangeResult first = store.range(query, 0);
+
+    assertThat(first.count()).isEqualTo(1);
+    assertThat(store.range(query, 0)).isEqualTo(first);
+  }
+
+  private static String item(int number) {
+    return "queue/%06d".formatted(number);
+  }
+
+  private static RangeResult readHeadSkippingLittle(ReadTxn txn) {
+    txn.setLimit(new ReadLimit(ReadLimit.Tier.DISK, 20, 2_000, 10));
+    return txn.range(HEAD, 0);
   }
 
   /// The blocks describe the current keys, which can differ widely from those that are read.
@@ -270,8 +465,18 @@ class ReadCostTest {
   /// Runs a read that fails if it exceeds the limits, or steps over many of RocksDB's tombstones.
   private <T> T within(int rows, long bytes, Function<ReadTxn, T> read) {
     try (ReadTxn txn = store.store().read()) {
-      txn.setLimit(new ReadLimit(ReadLimit.Tier.DISK, rows, bytes, 10_000));
+      txn.setLimit(limit(rows, bytes));
       return read.apply(txn);
+    }
+  }
+
+  private static ReadLimit limit(int rows, long bytes) {
+    return new ReadLimit(ReadLimit.Tier.DISK, rows, bytes, 10_000);
+  }
+
+  private static void putAll(WriteTxn txn, int count, String prefix) {
+    for (int i = 0; i < count; i++) {
+      txn.put(bytes("%s%06d".formatted(prefix, i)), bytes("v"), 0);
     }
   }
 
