@@ -27,7 +27,7 @@ public final class ScratchWarmUp implements WarmUpLoad.Run {
   /// C2 compiles a method after 5,000 calls or more, and each member gets half of the steps.
   private static final int WARM_UP_STEPS = 12_000;
 
-  private static final int TRAINING_STEPS = 3_000;
+  private static final int TRAINING_STEPS = 1_200;
 
   /// What the launcher gives a member with 1 GiB of memory, less a survivor space.
   private static final long MIN_HEAP_BYTES = 240L << 20;
