@@ -1,5 +1,6 @@
 package io.kvorum.client.core;
 
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
 import io.grpc.SynchronizationContext.ScheduledHandle;
@@ -30,6 +31,7 @@ final class LeaseRenewer {
         new ReconnectingStream<>(
             clientContext,
             LeaseGrpc.getLeaseKeepAliveMethod(),
+            new Metadata(),
             new KeepAliveListener(),
             syncContext);
   }
