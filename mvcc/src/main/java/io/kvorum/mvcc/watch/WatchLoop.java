@@ -11,7 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /// Drives the watch streams of one event loop. Each run sends newly published revisions to the
-/// synced streams, then performs catch-up steps for the unsynced ones.
+/// synced streams, then performs catch-up steps for the unsynced ones, and finally reports progress
+/// to those that have just requested it.
 ///
 /// Confined to the event loop, except for [#wakeup], [#hasStreams], [#delayNanos] and [#executor].
 /// Reentrant calls from a sink are queued and run afterward, so state never changes during
@@ -27,6 +28,7 @@ final class WatchLoop {
   private final TenantShares shares;
   private final SyncedWatchers syncedWatchers;
   private final CatchUpScheduler catchUpScheduler;
+  private final EagerProgress eagerProgress;
   private final Set<WatchStream> streams = new LinkedHashSet<>();
 
   private final OwnerThread owner = new OwnerThread("WatchLoop");
@@ -49,6 +51,7 @@ final class WatchLoop {
       LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
     this.delay = new DispatchDelay(nanoClock.getAsLong());
+    this.eagerProgress = new EagerProgress(nanoClock.getAsLong());
     this.shares = new TenantShares(limits.runBudget().shareBytes());
     this.executor = executor;
     this.feed = feed;
@@ -94,7 +97,12 @@ final class WatchLoop {
 
   void onStreamClosed(WatchStream stream) {
     streams.remove(stream);
+    eagerProgress.remove(stream);
     openStreams.decrementAndGet();
+  }
+
+  void startEagerProgress(WatchStream stream) {
+    eagerProgress.add(stream, nanoClock.getAsLong());
   }
 
   StreamWatcherGroups newWatcherGroups(WatchStream stream) {
@@ -154,6 +162,7 @@ final class WatchLoop {
       shares.reset(); // for progress requests, which send events between runs
       neededRevision = catchUpScheduler.neededRevision().orElse(syncedWatchers.position());
       long nowNanos = nanoClock.getAsLong();
+      eagerProgress.run(nowNanos);
       carriedOverNanos =
           syncedRevision() < published
               ? nowNanos - sinceNanos

@@ -37,6 +37,7 @@ public final class WatchStream {
   private final WatchStats.StreamStats streamStats;
   private long rangeBytes;
   private long nextId;
+  private long reportedRevision; // the last one that all watchers were told of
   private boolean closed;
   private boolean reserved;
 
@@ -232,11 +233,29 @@ public final class WatchStream {
         this,
         () -> {
           loop.notifySyncedWatchers();
-          long revision = loop.syncedRevision();
-          if (groups.allCaughtUp() && progressFloor.allows(revision)) {
-            sink.send(new WatchMessage.StreamProgress(revision));
-          }
+          sendProgress();
         });
+  }
+
+  /// For a short while, sends a stream-wide progress notification whenever the revision has moved,
+  /// within the limits of [EagerProgress].
+  public void startEagerProgress() {
+    loop.execute(this, () -> loop.startEagerProgress(this));
+  }
+
+  /// Sends a notification that was not requested, if it is news and the client is reading.
+  void offerProgress() {
+    if (loop.syncedRevision() > reportedRevision && isReady()) {
+      sendProgress();
+    }
+  }
+
+  private void sendProgress() {
+    long revision = loop.syncedRevision();
+    if (groups.allCaughtUp() && progressFloor.allows(revision)) {
+      reportedRevision = revision;
+      sink.send(new WatchMessage.StreamProgress(revision));
+    }
   }
 
   /// Called when the progress timer fires. Notifies each synced watcher that requested progress
@@ -349,17 +368,23 @@ public final class WatchStream {
 
   void deliver(WatchEventBatch batch, long headerRevision) {
     Watcher watcher = batch.watcher();
-    watcher.onEventsSent(batch.lastRevision());
-    streamStats.recordSentEvents(batch.events().size());
+    onEventsSent(watcher, batch.lastRevision(), batch.events().size());
     sink.send(new WatchMessage.Events(watcher.recipient(), headerRevision, batch.events()));
   }
 
   void deliver(Watcher watcher, ChunkedEventReader events) {
-    watcher.onEventsSent(events.revision());
-    streamStats.recordSentEvents(events.count());
+    onEventsSent(watcher, events.revision(), events.count());
     sink.send(
         new WatchMessage.ChunkedEvents(
             watcher.recipientAt(events.revision()), events.revision(), events));
+  }
+
+  private void onEventsSent(Watcher watcher, long lastRevision, long count) {
+    watcher.onEventsSent(lastRevision);
+    streamStats.recordSentEvents(count);
+    if (watchers.size() == 1) {
+      reportedRevision = lastRevision;
+    }
   }
 
   /// Called when the watcher's next revision has been compacted.

@@ -13,6 +13,7 @@ final class WatchHubFixture {
   final TaskQueue loop = new TaskQueue();
   final TaskQueue workers = new TaskQueue();
   final WatchHub hub;
+  long nanos;
 
   WatchHubFixture(WatchLimits limits) {
     this(limits, Integer.MAX_VALUE);
@@ -21,7 +22,7 @@ final class WatchHubFixture {
   /// @param maxChanges the maximum number of changes in a revision that is read in one slice
   WatchHubFixture(WatchLimits limits, int maxChanges) {
     history = new SimulatedHistory(maxChanges);
-    hub = new WatchHub(history, -1, limits, workers, () -> 0);
+    hub = new WatchHub(history, -1, limits, workers, () -> nanos);
   }
 
   static WatchHubFixture withDefaults() {

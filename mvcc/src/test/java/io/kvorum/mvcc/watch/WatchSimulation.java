@@ -85,7 +85,7 @@ final class WatchSimulation {
       case 4 -> openOrClose();
       case 5, 6 -> client(Client::create);
       case 7 -> client(Client::cancelOne);
-      case 8 -> client(client -> client.stream.requestProgress());
+      case 8 -> client(Client::requestProgress);
       case 9 -> client(client -> client.stream.tick());
       case 10, 11 -> client(Client::requestMore);
       case 12 -> maybeCompact();
@@ -275,6 +275,11 @@ final class WatchSimulation {
         throw new AssertionError("a message for a watcher that does not exist");
       }
       return watcher;
+    }
+
+    private void requestProgress() {
+      stream.requestProgress();
+      stream.startEagerProgress();
     }
 
     private void assertComplete() {

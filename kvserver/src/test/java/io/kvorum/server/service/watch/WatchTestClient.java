@@ -28,6 +28,10 @@ final class WatchTestClient {
   private final CompletableFuture<Status> closed = new CompletableFuture<>();
 
   WatchTestClient(Channel channel, int initialDemand) {
+    this(channel, initialDemand, new Metadata());
+  }
+
+  WatchTestClient(Channel channel, int initialDemand, Metadata headers) {
     call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
     call.start(
         new ClientCall.Listener<>() {
@@ -41,7 +45,7 @@ final class WatchTestClient {
             closed.complete(status);
           }
         },
-        new Metadata());
+        headers);
     request(initialDemand);
   }
 

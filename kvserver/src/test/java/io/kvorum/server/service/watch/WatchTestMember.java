@@ -40,6 +40,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 
 /// A store, a watch hub and the watch service on a real port. Tests apply writes directly.
@@ -71,8 +72,14 @@ final class WatchTestMember implements AutoCloseable {
   private final ClientPort port;
 
   WatchTestMember(Path directory, Duration progressInterval) throws IOException {
+    this(directory, progressInterval, System::nanoTime);
+  }
+
+  /// @param nanoClock the clock of the watches
+  WatchTestMember(Path directory, Duration progressInterval, LongSupplier nanoClock)
+      throws IOException {
     store = MvccStore.open(directory, StoreOptions.defaults().withNativeBudgetBytes(16L << 20));
-    hub = new WatchHub(store, WatchLimits.DEFAULT, workers, System::nanoTime);
+    hub = new WatchHub(store, WatchLimits.DEFAULT, workers, nanoClock);
     snapshotPins = new SnapshotPins(store::replacedBytes, 0);
     WatchService service =
         new WatchService(
