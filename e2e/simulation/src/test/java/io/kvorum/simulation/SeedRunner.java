@@ -68,6 +68,7 @@ final class SeedRunner {
           "watch compacted",
           "watch fragment",
           "watch progress notification",
+          "watch progress, eager",
           "watch progress on request");
 
   private final PrintStream out =

@@ -1,5 +1,6 @@
 package io.kvorum.simulation.workload;
 
+import static io.kvorum.simulation.check.Violation.Guarantee.WATCH;
 import static io.kvorum.simulation.check.Violation.show;
 import static io.kvorum.simulation.workload.Workloads.bytes;
 import static io.kvorum.simulation.workload.Workloads.key;
@@ -86,6 +87,8 @@ final class WatchWorkload {
     private final List<WatchModel> created = new ArrayList<>();
     private final List<Event> fragments = new ArrayList<>();
     private Optional<Status> end = Optional.empty();
+    private int progressRequests;
+    private int progressResponses;
     private boolean isStalled;
     private boolean isReading = true;
 
@@ -103,6 +106,7 @@ final class WatchWorkload {
           create(unsent.remove());
         }
         if (random.nextBoolean()) {
+          progressRequests++;
           call.sendMessage(
               WatchRequest.newBuilder()
                   .setProgressRequest(WatchProgressRequest.getDefaultInstance())
@@ -160,8 +164,7 @@ final class WatchWorkload {
         return;
       }
       if (response.getWatchId() == -1) {
-        scheduler.timeline().count("watch progress on request");
-        created.forEach(watch -> watch.onProgress(revision));
+        onStreamProgress(revision);
         return;
       }
       WatchModel watch = watches.get((int) response.getWatchId() - 1);
@@ -183,6 +186,14 @@ final class WatchWorkload {
         watch.onEvents(fragments);
         fragments.clear();
       }
+    }
+
+    /// A notification does not say whether it is eager, but those that outnumber the requests are.
+    private void onStreamProgress(long revision) {
+      WATCH.check(progressRequests > 0, "%s reported progress without a request", member);
+      boolean isEager = ++progressResponses > progressRequests;
+      scheduler.timeline().count(isEager ? "watch progress, eager" : "watch progress on request");
+      created.forEach(watch -> watch.onProgress(revision));
     }
 
     @Override
