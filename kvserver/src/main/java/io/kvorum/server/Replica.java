@@ -176,6 +176,7 @@ final class Replica implements ServingState, MemberContext.ReplicatedLog {
         new LinearizableReads(
             raft::readIndex,
             appliedIndex,
+            proposalTracker.backlog(),
             ReadLimits.of(config.requestTimeout()),
             nanoClock,
             bootEpoch << BOOT_EPOCH_SHIFT);

@@ -265,7 +265,7 @@ public final class GrpcErrors {
   /// Returns the status for a failed linearizable read.
   public static Status toStatus(ReadFailure failure) {
     return switch (failure) {
-      case TIMED_OUT -> TIMED_OUT;
+      case TIMED_OUT, APPLIER_STALLED -> TIMED_OUT;
       case NO_LEADER -> NO_LEADER;
       case TOO_MANY_REQUESTS -> TOO_MANY_REQUESTS;
       case STOPPED -> STOPPED;

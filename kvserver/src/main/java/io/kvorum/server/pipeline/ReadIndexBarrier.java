@@ -8,6 +8,7 @@ import io.kvorum.replica.read.ReadFailure;
 import io.kvorum.replica.state.ServingState;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.transport.net.EventLoops;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /// Waits for a read index, then runs the read on the call's event loop and in its gRPC context.
@@ -48,8 +49,9 @@ public final class ReadIndexBarrier {
     Context callContext = Context.current();
     CallAccount account = CallAccount.current();
     account.retain(); // the request stays in memory even if the call is canceled
+    Executor loop = loops.current();
     barrier.whenReady(
-        loops.current(),
+        loop,
         Requirement.APPLIED,
         new LinearizableReads.Callback() {
           @Override
@@ -60,9 +62,19 @@ public final class ReadIndexBarrier {
 
           @Override
           public void onFailure(ReadFailure reason) {
-            account.release();
-            errorHandler.accept(GrpcErrors.toStatus(reason));
+            if (reason == ReadFailure.APPLIER_STALLED && isWithinDeadline(callContext)) {
+              barrier.whenReady(loop, Requirement.APPLIED, this);
+            } else {
+              account.release();
+              errorHandler.accept(GrpcErrors.toStatus(reason));
+            }
           }
         });
+  }
+
+  /// A call without a deadline does not outwait a stall, or a hung member would hold it forever
+  /// (decision 9). gRPC cancels the context when the deadline passes.
+  private static boolean isWithinDeadline(Context callContext) {
+    return callContext.getDeadline() != null && !callContext.isCancelled();
   }
 }

@@ -60,7 +60,7 @@ record WriteAuthorizer(
             account.release();
             callback.onFailed(
                 switch (failure) {
-                  case NO_LEADER, TIMED_OUT -> new ProposalFailure.NoLeader();
+                  case NO_LEADER, TIMED_OUT, APPLIER_STALLED -> new ProposalFailure.NoLeader();
                   case TOO_MANY_REQUESTS -> new ProposalFailure.TooManyRequests();
                   case STOPPED -> new ProposalFailure.StoppedBeforePropose();
                 });

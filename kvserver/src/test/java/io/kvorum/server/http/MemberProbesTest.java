@@ -6,6 +6,7 @@ import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.StoreOptions;
 import io.kvorum.replica.ManualClock;
 import io.kvorum.replica.data.DiskMonitor;
+import io.kvorum.replica.proposal.ApplyBacklog;
 import io.kvorum.replica.read.AppliedIndex;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadLimits;
@@ -26,7 +27,12 @@ class MemberProbesTest {
   private final ManualClock clock = new ManualClock();
   private final LinearizableReads reads =
       new LinearizableReads(
-          _ -> true, new AppliedIndex(0), ReadLimits.of(TIMEOUT), clock, 1L << 32);
+          _ -> true,
+          new AppliedIndex(0),
+          new ApplyBacklog(),
+          ReadLimits.of(TIMEOUT),
+          clock,
+          1L << 32);
   private final List<Optional<String>> outcomes = new ArrayList<>();
   private Duration diskLatency = Duration.ZERO;
   private final DiskMonitor disk =

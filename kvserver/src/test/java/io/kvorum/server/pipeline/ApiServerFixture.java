@@ -139,6 +139,7 @@ public final class ApiServerFixture implements AutoCloseable {
   private final ClientPort port;
   private final ManagedChannel channel;
   private volatile Optional<ReadFailure> readFailure = Optional.empty();
+  private final AtomicInteger failingReads = new AtomicInteger();
 
   /// Runs while a read awaits confirmation, to simulate concurrently applied entries.
   public volatile Runnable applyBeforeReads = () -> {};
@@ -413,11 +414,19 @@ public final class ApiServerFixture implements AutoCloseable {
     loop.execute(() -> {
       readIndexRequests.incrementAndGet();
       applyBeforeReads.run();
-      readFailure.ifPresentOrElse(callback::onFailure, callback::onReadReady);
+      readFailure
+          .filter(_ -> failingReads.getAndDecrement() > 0)
+          .ifPresentOrElse(callback::onFailure, callback::onReadReady);
     });
   }
 
   public void failReads(ReadFailure failure) {
+    failReads(failure, Integer.MAX_VALUE);
+  }
+
+  /// Fails the next `count` reads.
+  public void failReads(ReadFailure failure, int count) {
+    failingReads.set(count);
     readFailure = Optional.of(failure);
   }
 

@@ -20,7 +20,7 @@ public enum LeaseFailure {
   static LeaseFailure of(ReadFailure failure) {
     return switch (failure) {
       case NO_LEADER -> NO_LEADER;
-      case TIMED_OUT -> TIMED_OUT;
+      case TIMED_OUT, APPLIER_STALLED -> TIMED_OUT;
       case TOO_MANY_REQUESTS -> TOO_MANY_REQUESTS;
       case STOPPED -> STOPPED;
     };

@@ -4,6 +4,9 @@ package io.kvorum.replica.proposal;
 public final class ApplyBacklog {
   private static final long IDLE = Long.MIN_VALUE;
 
+  /// An applier that is this far behind is stalled. One that is merely busy takes milliseconds.
+  private static final long STALL_NANOS = 1_000_000_000L;
+
   private volatile long oldestNanos = IDLE;
 
   /// Records that the applier has started a batch whose oldest entry arrived at `arrivalNanos`.
@@ -20,5 +23,10 @@ public final class ApplyBacklog {
   public long ageNanos(long nowNanos) {
     long oldest = oldestNanos;
     return oldest == IDLE ? 0 : Math.max(0, nowNanos - oldest);
+  }
+
+  /// Returns whether the applier is far behind, as it is during a large command.
+  public boolean isStalled(long nowNanos) {
+    return ageNanos(nowNanos) >= STALL_NANOS;
   }
 }

@@ -58,9 +58,6 @@ public final class ProposalTracker implements AutoCloseable {
   /// about four seconds (spec/operations.md §5.11).
   private static final long UPGRADE_TIMEOUT_NANOS = 4_500_000_000L;
 
-  /// An applier that is this far behind is stalled. One that is merely busy takes milliseconds.
-  private static final long STALL_NANOS = 1_000_000_000L;
-
   private final ProposalId.Proposer self;
   private final ProposalLimits limits;
   private final Log log;
@@ -323,7 +320,7 @@ public final class ProposalTracker implements AutoCloseable {
   /// the timeout starts over after a stall, as far as the caller's deadline allows (decision 9).
   public void tick(long nowNanos) {
     long timeoutNanos = limits.requestTimeout().toNanos();
-    if (backlog.ageNanos(nowNanos) >= STALL_NANOS) {
+    if (backlog.isStalled(nowNanos)) {
       lastStallNanos = nowNanos;
     }
     boolean hasStalled = nowNanos - lastStallNanos < timeoutNanos;

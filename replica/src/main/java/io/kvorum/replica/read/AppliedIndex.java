@@ -78,9 +78,10 @@ public final class AppliedIndex {
   }
 
   /// Fails reads that have waited for `timeoutNanos` and adds their callbacks to `tasks`.
-  void failTimedOut(long timeoutNanos, long nowNanos, CallbackBatch tasks) {
+  void failTimedOut(ReadFailure failure, long timeoutNanos, long nowNanos, CallbackBatch tasks) {
     synchronized (lock) {
-      queue.removeIf(waiter -> waiter.read().failIfTimedOut(timeoutNanos, nowNanos, tasks));
+      queue.removeIf(
+          waiter -> waiter.read().failIfTimedOut(failure, timeoutNanos, nowNanos, tasks));
     }
   }
 

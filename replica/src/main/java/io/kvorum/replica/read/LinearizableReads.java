@@ -1,6 +1,7 @@
 package io.kvorum.replica.read;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.kvorum.replica.proposal.ApplyBacklog;
 import io.kvorum.replica.proposal.CallbackBatch;
 import java.util.List;
 import java.util.OptionalLong;
@@ -26,6 +27,7 @@ import java.util.function.LongSupplier;
 public final class LinearizableReads implements AutoCloseable {
   private final ReadIndexSource source;
   private final AppliedIndex appliedIndex;
+  private final ApplyBacklog backlog;
   private final ReadLimits limits;
   private final LongSupplier nanoClock;
   private final AtomicInteger pendingCount = new AtomicInteger();
@@ -50,11 +52,13 @@ public final class LinearizableReads implements AutoCloseable {
   public LinearizableReads(
       ReadIndexSource source,
       AppliedIndex appliedIndex,
+      ApplyBacklog backlog,
       ReadLimits limits,
       LongSupplier nanoClock,
       long firstToken) {
     this.source = source;
     this.appliedIndex = appliedIndex;
+    this.backlog = backlog;
     this.limits = limits;
     this.nanoClock = nanoClock;
     this.batcher = new ReadIndexBatcher(firstToken);
@@ -193,7 +197,9 @@ public final class LinearizableReads implements AutoCloseable {
       batcher.failTimedOut(timeoutNanos, nowNanos, tasks);
       token = batcher.retry(limits.retryInterval().toNanos(), nowNanos);
     }
-    appliedIndex.failTimedOut(timeoutNanos, nowNanos, tasks);
+    ReadFailure failure =
+        backlog.isStalled(nowNanos) ? ReadFailure.APPLIER_STALLED : ReadFailure.TIMED_OUT;
+    appliedIndex.failTimedOut(failure, timeoutNanos, nowNanos, tasks);
     tasks.dispatch();
     requestReadIndex(token);
   }

@@ -56,10 +56,11 @@ final class PendingRead {
 
   /// Fails this read if it has waited for `timeoutNanos`. If this returns true, the caller must
   /// remove the read from its list.
-  boolean failIfTimedOut(long timeoutNanos, long nowNanos, CallbackBatch tasks) {
+  boolean failIfTimedOut(
+      ReadFailure failure, long timeoutNanos, long nowNanos, CallbackBatch tasks) {
     boolean timedOut = nowNanos - arrivalNanos >= timeoutNanos;
     if (timedOut) {
-      fail(ReadFailure.TIMED_OUT, tasks);
+      fail(failure, tasks);
     }
     return timedOut;
   }

@@ -5,6 +5,10 @@ package io.kvorum.replica.read;
 public enum ReadFailure {
   /// The member did not obtain a read index, or did not apply up to it, within the request timeout.
   TIMED_OUT,
+  /// The member obtained a read index, but was still busy with earlier entries at the request
+  /// timeout. A large command stalls every member alike, so a caller with time left should try
+  /// again here.
+  APPLIER_STALLED,
   /// The member has not had a quorum since it started.
   NO_LEADER,
   /// Too many reads are pending.

@@ -81,7 +81,8 @@ final class ReadIndexBatcher {
   }
 
   void failTimedOut(long timeoutNanos, long nowNanos, CallbackBatch tasks) {
-    unconfirmed.removeIf(next -> next.read().failIfTimedOut(timeoutNanos, nowNanos, tasks));
+    unconfirmed.removeIf(
+        next -> next.read().failIfTimedOut(ReadFailure.TIMED_OUT, timeoutNanos, nowNanos, tasks));
   }
 
   void failAll(ReadFailure failure, CallbackBatch tasks) {

@@ -115,6 +115,7 @@ class ApplierTest {
         new LinearizableReads(
             token -> false, // the local lessor needs no read index
             applier.appliedIndex(),
+            proposalTracker.backlog(),
             ReadLimits.of(Duration.ofSeconds(7)),
             System::nanoTime,
             1);

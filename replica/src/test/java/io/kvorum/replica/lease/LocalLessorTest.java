@@ -183,6 +183,7 @@ class LocalLessorTest {
     assertThat(ttlResults.all)
         .containsExactly(
             LeaseFailure.TIMED_OUT,
+            LeaseFailure.TIMED_OUT,
             LeaseFailure.NO_LEADER,
             LeaseFailure.TOO_MANY_REQUESTS,
             LeaseFailure.STOPPED);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.replica.ManualClock;
 import io.kvorum.replica.ManualLoop;
+import io.kvorum.replica.proposal.ApplyBacklog;
 import io.kvorum.replica.proposal.CallbackBatch;
 import io.kvorum.replica.read.LinearizableReads.Requirement;
 import java.time.Duration;
@@ -15,10 +16,11 @@ class LinearizableReadsTest {
   private final ManualClock clock = new ManualClock();
   private final ManualLoop loop = new ManualLoop();
   private final AppliedIndex applied = new AppliedIndex(10);
+  private final ApplyBacklog backlog = new ApplyBacklog();
   private final List<Long> sentTokens = new ArrayList<>();
   private final LinearizableReads reads =
       new LinearizableReads(
-          sentTokens::add, applied, ReadLimits.of(Duration.ofSeconds(7)), clock, 1_000);
+          sentTokens::add, applied, backlog, ReadLimits.of(Duration.ofSeconds(7)), clock, 1_000);
 
   @Test
   void roundConfirmedAtAnAppliedIndex_readIsReady() {
@@ -254,11 +256,26 @@ class LinearizableReadsTest {
   }
 
   @Test
+  void applierStalled_requestTimeoutPasses_onlyTheConfirmedReadBlamesTheApplier() {
+    backlog.onBatchStarted(clock.getAsLong());
+    Outcome confirmed = read();
+    reads.onReadIndex(1_000, 12);
+    Outcome unconfirmed = read();
+
+    reads.tick(clock.advance(Duration.ofSeconds(7)));
+    loop.runAll();
+
+    assertThat(confirmed.events).containsExactly(ReadFailure.APPLIER_STALLED);
+    assertThat(unconfirmed.events).containsExactly(ReadFailure.TIMED_OUT);
+  }
+
+  @Test
   void pendingReadLimitReached_nextIsRejectedUntilOneCompletes() {
     LinearizableReads one =
         new LinearizableReads(
             sentTokens::add,
             applied,
+            backlog,
             new ReadLimits(1, Duration.ofSeconds(7), Duration.ofMillis(500)),
             clock,
             1_000);

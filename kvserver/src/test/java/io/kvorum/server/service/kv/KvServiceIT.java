@@ -103,6 +103,33 @@ class KvServiceIT {
         .isEqualTo("UNAVAILABLE: etcdserver: request timed out");
   }
 
+  @Test
+  void rangeWithDeadline_applierStallsForTwoRequestTimeouts_succeeds() {
+    fixture.put("a", "1");
+    fixture.failReads(ReadFailure.APPLIER_STALLED, 2);
+
+    long count = kv.withDeadlineAfter(5, TimeUnit.MINUTES).range(range("a").build()).getCount();
+
+    assertThat(count).isEqualTo(1);
+    assertThat(fixture.readIndexRequests).hasValue(3);
+  }
+
+  @Test
+  void rangeWithoutDeadline_applierStallsForOneRequestTimeout_timesOut() {
+    fixture.failReads(ReadFailure.APPLIER_STALLED, 1);
+
+    assertThat(failure(() -> kv.range(range("a").build())))
+        .isEqualTo("UNAVAILABLE: etcdserver: request timed out");
+  }
+
+  @Test
+  void rangeWithDeadline_readIndexTimesOut_failsBeforeItsDeadline() {
+    fixture.failReads(ReadFailure.TIMED_OUT, 1);
+
+    assertThat(failure(() -> kv.withDeadlineAfter(5, TimeUnit.MINUTES).range(range("a").build())))
+        .isEqualTo("UNAVAILABLE: etcdserver: request timed out");
+  }
+
   /// Cases 3, 4 and 5.
   @Test
   void compactedStore_rangeNearCompactRevision_rejectsOnlyOlderRevisions() {
