@@ -28,4 +28,7 @@ interface BenchmarkCase {
   /// Runs the case once against one server.
   Map<BenchmarkMetric, Double> measure(Cluster cluster, Duration duration)
       throws IOException, InterruptedException;
+
+  /// Called after all cases of the stage, even if one has failed, and before the servers stop.
+  default void finish() {}
 }

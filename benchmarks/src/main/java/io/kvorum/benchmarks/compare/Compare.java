@@ -84,6 +84,7 @@ public final class Compare implements Callable<Integer> {
     NODES(1, 1, 900, 0),
     LOADS(1, 5, 10, 10),
     SLOW_DISK(1, 5, 5, 20),
+    CONSISTENT_READS(1, 3, 4, 10),
     SIZE(0, 0, 0, 0); // has a schedule of its own
 
     private final int members;
@@ -173,6 +174,7 @@ public final class Compare implements Callable<Integer> {
       case NODES -> Stage.nodeCount(Optional.ofNullable(nodes));
       case LOADS -> Stage.referenceLoads();
       case SLOW_DISK -> Stage.slowDisk();
+      case CONSISTENT_READS -> Stage.consistentReads();
       case QUICK -> Stage.quick();
       case CALLS, SIZE -> throw new IllegalStateException("the suite " + suite + " has no stages");
     };
@@ -222,6 +224,7 @@ public final class Compare implements Callable<Integer> {
         warmUps = 1;
       }
     } finally {
+      cases.forEach(BenchmarkCase::finish);
       clusters.values().forEach(Cluster::close);
     }
     Directories.delete(directory);

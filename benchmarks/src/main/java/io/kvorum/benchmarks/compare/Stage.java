@@ -167,6 +167,12 @@ record Stage(String name, Preload preload, Launcher launcher, List<BenchmarkCase
                         BenchmarkMetric.WRITE_P50)))));
   }
 
+  /// Consistent reads through Kubernetes' API server, beside writes to other keys.
+  static List<Stage> consistentReads() throws IOException {
+    return List.of(
+        new Stage("consistent reads", _ -> {}, Launcher.DIRECT, ConsistentReadCase.all()));
+  }
+
   /// Three figures for a first impression, on a store of a million keys.
   static List<Stage> quick() {
     BenchmarkKeys keys = BenchmarkKeys.of(1_000_000);
