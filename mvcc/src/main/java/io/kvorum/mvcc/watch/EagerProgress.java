@@ -21,8 +21,8 @@ final class EagerProgress {
   /// next request. With much more, a single read would cause many notifications that nobody needs.
   static final long PERIOD_NANOS = 200_000_000;
 
-  /// The bucket gains a turn in this time. A notification costs the API server more than it costs
-  /// the member, so a much higher rate would take whole cores there.
+  /// The bucket gains a turn in this time. At a much higher rate, the notifications would take
+  /// whole cores of the API server. At a much lower one, a few busy streams would delay each other.
   static final long TURN_NANOS = 500_000;
 
   /// The size of the bucket. After a pause, one write reaches every resource of three API servers,
