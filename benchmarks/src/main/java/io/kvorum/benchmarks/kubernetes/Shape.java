@@ -60,7 +60,8 @@ public record Shape(int nodes, int pods, double podUpdatesPerNode, boolean hasPe
 
   /// Returns a cluster with that many times the objects and requests.
   public Shape times(double factor) {
-    return new Shape((int) (factor * nodes), (int) (factor * pods), podUpdatesPerNode, hasPeriodicCalls);
+    return new Shape(
+        (int) (factor * nodes), (int) (factor * pods), podUpdatesPerNode, hasPeriodicCalls);
   }
 
   public Shape withPods(int count) {

@@ -21,7 +21,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("full")
 class RestartWarmUpIT {
   private static final RangeRequest GET =
-      RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).setSerializable(true).build();
+      RangeRequest.newBuilder()
+          .setKey(ByteString.copyFromUtf8("key"))
+          .setSerializable(true)
+          .build();
 
   @TempDir private Path directory;
 
@@ -74,18 +77,20 @@ class RestartWarmUpIT {
   private static ProcessHandle restartUntilItsLoadRuns(ClusterMember member, ClusterMember leader)
       throws IOException, InterruptedException {
     member.stop();
-    Runnable reads = () -> {
-      for (int i = 0; i < 500; i++) {
-        var _ = leader.kv().range(GET);
-      }
-    };
+    Runnable reads =
+        () -> {
+          for (int i = 0; i < 500; i++) {
+            var _ = leader.kv().range(GET);
+          }
+        };
     reads.run();
     member.start();
     ProcessHandle server = ProcessHandle.of(member.pid()).orElseThrow();
-    Callable<List<ProcessHandle>> loads = () -> {
-      reads.run();
-      return server.children().filter(RestartWarmUpIT::isLoad).toList();
-    };
+    Callable<List<ProcessHandle>> loads =
+        () -> {
+          reads.run();
+          return server.children().filter(RestartWarmUpIT::isLoad).toList();
+        };
     return await("the load to start").until(loads, it -> !it.isEmpty()).getFirst();
   }
 
