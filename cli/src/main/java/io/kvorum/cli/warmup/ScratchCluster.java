@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Consumer;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /// A leader and a follower on loopback ports, with the smallest budgets and without fsync.
@@ -32,11 +32,11 @@ final class ScratchCluster implements AutoCloseable {
   /// @param clientSchemes `http`, `https`, or both
   record Options(List<String> clientSchemes, boolean hasPeerTls, boolean hasAuditLog) {}
 
-  /// Blocks until both members serve. The cluster must be closed even if this fails.
+  /// Blocks until both members serve, or until `stopped` completes. The cluster must be closed in
+  /// any case.
   ///
-  /// @param failureListener must not block
-  void start(Path directory, Options options, Consumer<Throwable> failureListener)
-      throws IOException, InterruptedException {
+  /// @param stopped receives any failure of a member
+  void start(Path directory, Options options, CompletableFuture<Void> stopped) throws IOException {
     List<String> peerUrls = new ArrayList<>();
     for (String _ : NAMES) {
       peerUrls.add(newUrl(options.hasPeerTls() ? "https" : "http"));
@@ -51,9 +51,12 @@ final class ScratchCluster implements AutoCloseable {
           newMember(directory, name, options)
               .set("listen-peer-urls", peerUrls.get(NAMES.indexOf(name)))
               .set("initial-cluster", initialCluster)
-              .onFailure(failureListener));
+              .onFailure(stopped::completeExceptionally));
     }
-    Threads.forEachInParallel("start", members, this::start);
+    List<Thread> starters =
+        members.stream().map(it -> Threads.start("start", () -> start(it, stopped))).toList();
+    var _ = stopped.whenComplete((_, _) -> starters.forEach(Thread::interrupt));
+    starters.forEach(Threads::joinUninterruptibly);
   }
 
   private KvorumServer.Builder newMember(Path directory, String name, Options options)
@@ -87,14 +90,14 @@ final class ScratchCluster implements AutoCloseable {
     return scheme + "://" + HOST + ":" + ports.reserve(HOST, 0);
   }
 
-  private void start(KvorumServer.Builder member) {
+  private void start(KvorumServer.Builder member, CompletableFuture<Void> stopped) {
     try {
       KvorumServer server = member.start();
       synchronized (resources) {
         resources.add(server);
       }
-    } catch (StartupException e) {
-      throw new IllegalStateException(e);
+    } catch (StartupException | RuntimeException | Error e) {
+      stopped.completeExceptionally(e);
     }
   }
 

@@ -54,7 +54,7 @@ public final class ScratchWarmUp implements WarmUpLoad.Run {
           try {
             run(directory, options, steps);
             finished.complete(null);
-          } catch (IOException | InterruptedException | RuntimeException e) {
+          } catch (IOException | InterruptedException | RuntimeException | Error e) {
             finished.completeExceptionally(e);
           }
         });
@@ -110,8 +110,10 @@ public final class ScratchWarmUp implements WarmUpLoad.Run {
       throws IOException, InterruptedException {
     PrivateFiles.createDirectories(directory);
     try (ScratchCluster cluster = new ScratchCluster()) {
-      cluster.start(directory, options, stopped::completeExceptionally);
-      if (!stopped.isDone()) {
+      cluster.start(directory, options, stopped);
+      if (stopped.isDone()) {
+        stopped.join(); // throws if a member has failed
+      } else {
         awaitLoad(SyntheticLoad.start(steps, cluster.clientUrls()));
       }
     } finally {
