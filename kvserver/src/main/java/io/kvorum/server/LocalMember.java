@@ -456,7 +456,7 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
 
   private void warmUpAndServe() throws StartupException {
     WarmUpLoad load = server.warmUpLoad.getAndSet(null);
-    if (load == null || config.get(WARM_UP_TIMEOUT).isZero()) {
+    if (load == null || config.get(WARM_UP_TIMEOUT).isZero() || server.clients.hasAcceptedGrpc()) {
       server.clients.onReady();
       return;
     }

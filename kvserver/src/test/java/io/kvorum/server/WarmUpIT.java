@@ -13,6 +13,7 @@ import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.MoveLeaderRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.server.member.WarmUpLoad;
+import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -42,6 +44,11 @@ class WarmUpIT {
   private static final String WARMING_UP = "503 [-]state failed: the member is warming up";
   private static final RangeRequest GET =
       RangeRequest.newBuilder().setKey(RunningMember.bytes("key")).build();
+
+  private static final WarmUpLoad FORBIDDEN =
+      (_, _, _) -> {
+        throw new AssertionError("warming up");
+      };
 
   private List<RunningMember> members;
   private RunningMember leader;
@@ -82,10 +89,7 @@ class WarmUpIT {
   private ManualLoad restart(String timeout) throws Exception {
     leader.becomeLeader();
     restarted.stop();
-    RangeRequest get = GET.toBuilder().setSerializable(true).build();
-    for (int i = 0; i < 500; i++) {
-      var _ = leader.kv().range(get);
-    }
+    keepLeaderBusy();
     var started = new CompletableFuture<ManualLoad>().orTimeout(1, TimeUnit.MINUTES);
     WarmUpLoad load =
         (_, _, _) -> {
@@ -94,9 +98,16 @@ class WarmUpIT {
         };
     restarted.launch(it -> it.set("warm-up-timeout", timeout).warmUp(load));
     while (!started.isDone()) {
-      var _ = leader.kv().range(get);
+      keepLeaderBusy();
     }
     return started.join();
+  }
+
+  /// That is enough calls for five seconds.
+  private void keepLeaderBusy() {
+    for (int i = 0; i < 300; i++) {
+      var _ = leader.kv().range(GET.toBuilder().setSerializable(true).build());
+    }
   }
 
   private ManualLoad restartAndAwaitWarmUp() throws Exception {
@@ -208,6 +219,36 @@ class WarmUpIT {
     }
   }
 
+  /// That client would go on sending its calls here.
+  @Test
+  void clientConnectedWhileTheMemberWasCutOff_memberCatchesUp_servesAtOnce() throws Exception {
+    AtomicBoolean isCutOff = new AtomicBoolean(true);
+    ServerHooks partition =
+        new ServerHooks() {
+          @Override
+          public void onPeerChannel(Channel channel) {
+            if (isCutOff.get()) {
+              var _ = channel.close();
+            }
+          }
+        };
+    leader.becomeLeader();
+    restarted.stop();
+    restarted.launch(it -> it.hooks(partition).warmUp(FORBIDDEN));
+    eventually(() -> {
+      restarted.channel().resetConnectBackoff();
+      assertThat(restarted.status().getLeader()).isZero();
+    });
+
+    keepLeaderBusy();
+    isCutOff.set(false);
+
+    eventually(() -> {
+      keepLeaderBusy();
+      assertThat(restarted.getWithStatus("/readyz")).startsWith("200");
+    });
+  }
+
   @Test
   void loadNeverEnds_timeoutPasses_serves() throws Exception {
     assertServes(restart("100ms"));
@@ -224,16 +265,12 @@ class WarmUpIT {
 
   @Test
   void loneMemberOrNewCluster_starts_doesNotWarmUp(@TempDir Path directory) throws Exception {
-    WarmUpLoad forbidden =
-        (_, _, _) -> {
-          throw new AssertionError("warming up");
-        };
     for (int size : List.of(1, 3)) {
       List<RunningMember> others =
           RunningMember.cluster(
               directory.resolve("of" + size),
               size,
-              it -> it.set("unsafe-no-fsync", "true").warmUp(forbidden));
+              it -> it.set("unsafe-no-fsync", "true").warmUp(FORBIDDEN));
       try {
         others.getLast().stop();
         others.getLast().launch(); // nor does a member of a quiet cluster

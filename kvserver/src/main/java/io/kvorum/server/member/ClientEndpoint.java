@@ -46,6 +46,7 @@ public final class ClientEndpoint implements AutoCloseable {
   private final HttpEndpoints http;
   private final ClientPort port;
   private volatile boolean isAttached;
+  private volatile boolean hasAcceptedGrpc;
   private volatile Consumer<String> clientListener = host -> {};
 
   /// @param sites receives an executor on which the sites can block
@@ -106,10 +107,22 @@ public final class ClientEndpoint implements AutoCloseable {
             config.listeners(),
             grpc,
             this::acceptsGrpc,
-            host -> clientListener.accept(host),
+            this::onGrpcClient,
             this::handleHttp,
             http.forMetricsUrl()),
         hook);
+  }
+
+  private void onGrpcClient(String host) {
+    clientListener.accept(host);
+    if (acceptsGrpc()) {
+      hasAcceptedGrpc = true;
+    }
+  }
+
+  /// Returns whether a gRPC client has been let in, as happens while the member waits for a quorum.
+  public boolean hasAcceptedGrpc() {
+    return hasAcceptedGrpc;
   }
 
   private void handleHttp(HttpExchange exchange) {
