@@ -14,6 +14,7 @@ import io.kvorum.server.ServerHooks;
 import io.kvorum.server.config.SettingValues;
 import io.kvorum.server.feature.Feature;
 import io.kvorum.server.member.StartupException;
+import io.kvorum.server.member.WarmUpLoad;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
@@ -43,7 +44,11 @@ class PublicApiTest {
             type.isPrimitive()
                 || type.getName().startsWith("java.")
                 || isApi(type)
-                || belongToAnyOf(SettingValues.class, Feature.class, StartupException.class)
+                || belongToAnyOf(
+                        SettingValues.class,
+                        Feature.class,
+                        WarmUpLoad.class,
+                        StartupException.class)
                     .test(type));
   }
 
