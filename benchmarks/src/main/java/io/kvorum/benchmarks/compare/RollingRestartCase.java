@@ -27,7 +27,7 @@ final class RollingRestartCase implements BenchmarkCase {
 
   private final String name;
   private final Shape shape;
-  private final Map<Cluster, Integer> restarts = new IdentityHashMap<>();
+  private final IdentityHashMap<Cluster, Integer> restarts = new IdentityHashMap<>();
 
   RollingRestartCase(String name, Shape shape) {
     this.name = name;
