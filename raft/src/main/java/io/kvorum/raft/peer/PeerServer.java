@@ -143,8 +143,9 @@ public final class PeerServer implements AutoCloseable {
   }
 
   /// Leaves the port and closes all inbound connections. Messages already received are delivered
-  /// before this returns, and none afterward. Does not shut down the event loop and must not be
-  /// called on it.
+  /// before this returns, and none afterward. It also waits for pending writes of [KnownPeers], so
+  /// that the caller can reopen or delete the directory. Does not shut down the event loop and must
+  /// not be called on it.
   @Override
   public void close() {
     port.detach();
@@ -152,7 +153,7 @@ public final class PeerServer implements AutoCloseable {
       port.close();
     }
     channels.close().awaitUninterruptibly();
-    fileExecutor.shutdown();
+    fileExecutor.close();
   }
 
   private void initChannel(Channel channel) {
