@@ -1,6 +1,5 @@
 package io.kvorum.client.core;
 
-import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
 import io.grpc.SynchronizationContext.ScheduledHandle;
@@ -31,7 +30,6 @@ final class LeaseRenewer {
         new ReconnectingStream<>(
             clientContext,
             LeaseGrpc.getLeaseKeepAliveMethod(),
-            new Metadata(),
             new KeepAliveListener(),
             syncContext);
   }

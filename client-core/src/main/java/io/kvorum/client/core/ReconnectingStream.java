@@ -1,10 +1,7 @@
 package io.kvorum.client.core;
 
 import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientInterceptors;
 import io.grpc.ConnectivityState;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
@@ -12,7 +9,6 @@ import io.grpc.SynchronizationContext.ScheduledHandle;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ClientResponseObserver;
-import io.grpc.stub.MetadataUtils;
 import io.kvorum.client.core.RpcException.Outcome;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +42,6 @@ final class ReconnectingStream<ReqT, R> {
 
   private final ClientContext clientContext;
   private final MethodDescriptor<ReqT, R> method;
-  private final Metadata headers;
   private final Listener<R> listener;
   private final SynchronizationContext syncContext;
 
@@ -60,12 +55,10 @@ final class ReconnectingStream<ReqT, R> {
   ReconnectingStream(
       ClientContext clientContext,
       MethodDescriptor<ReqT, R> method,
-      Metadata headers,
       Listener<R> listener,
       SynchronizationContext syncContext) {
     this.clientContext = clientContext;
     this.method = method;
-    this.headers = headers;
     this.listener = listener;
     this.syncContext = syncContext;
   }
@@ -81,10 +74,8 @@ final class ReconnectingStream<ReqT, R> {
     MemberConnection connection = clientContext.endpointPool().current();
     StreamAttempt attempt = new StreamAttempt(connection, clientContext.callOptions(connection));
     activeAttempt = attempt;
-    Channel channel =
-        ClientInterceptors.intercept(
-            connection.leaderChannel(), MetadataUtils.newAttachHeadersInterceptor(headers));
-    ClientCalls.asyncBidiStreamingCall(channel.newCall(method, attempt.options), attempt);
+    ClientCalls.asyncBidiStreamingCall(
+        connection.leaderChannel().newCall(method, attempt.options), attempt);
     connectTimer =
         syncContext.schedule(
             () -> abandonIfConnecting(connection),

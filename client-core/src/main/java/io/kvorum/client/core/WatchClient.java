@@ -1,6 +1,5 @@
 package io.kvorum.client.core;
 
-import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
 import io.kvorum.client.core.RpcException.Outcome;
@@ -28,9 +27,6 @@ public final class WatchClient {
           .setProgressRequest(WatchProgressRequest.getDefaultInstance())
           .build();
 
-  private static final Metadata.Key<String> EAGER_PROGRESS =
-      Metadata.Key.of("kvorum-eager-progress", Metadata.ASCII_STRING_MARSHALLER);
-
   private final ClientContext clientContext;
   private final boolean tracksProgress;
   private final SynchronizationContext syncContext;
@@ -57,17 +53,9 @@ public final class WatchClient {
     this.tracksProgress = tracksProgress;
     this.clientContext = clientContext;
     this.syncContext = syncContext;
-    Metadata headers = new Metadata();
-    if (tracksProgress) {
-      headers.put(EAGER_PROGRESS, "false"); // nothing waits for the periodic notifications
-    }
     this.stream =
         new ReconnectingStream<>(
-            clientContext,
-            WatchGrpc.getWatchMethod(),
-            headers,
-            new WatchResponseListener(),
-            syncContext);
+            clientContext, WatchGrpc.getWatchMethod(), new WatchResponseListener(), syncContext);
   }
 
   /// Starts a watch. Without a start revision, it starts after the revision returned by
@@ -97,8 +85,7 @@ public final class WatchClient {
   }
 
   /// Requests a progress notification for every watch. The server sends one only if all watches are
-  /// synced; otherwise, try again later. Kvorum can send more of them for a short while (decision
-  /// 37).
+  /// synced; otherwise, try again later.
   public void requestProgress() {
     syncContext.execute(() -> stream.send(PROGRESS_REQUEST));
   }

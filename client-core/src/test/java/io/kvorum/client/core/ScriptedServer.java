@@ -63,9 +63,6 @@ final class ScriptedServer implements AutoCloseable {
   /// The `hasleader` header of each call, or "none".
   final List<String> hasLeader = new CopyOnWriteArrayList<>();
 
-  /// The `kvorum-eager-progress` header of each call, or "none".
-  final List<String> eagerProgress = new CopyOnWriteArrayList<>();
-
   /// The client certificate of each TLS call that presented one.
   final List<Certificate> clientCertificates = new CopyOnWriteArrayList<>();
 
@@ -195,19 +192,14 @@ final class ScriptedServer implements AutoCloseable {
     @Override
     public <ReqT, R> ServerCall.Listener<ReqT> interceptCall(
         ServerCall<ReqT, R> call, Metadata headers, ServerCallHandler<ReqT, R> next) {
-      hasLeader.add(valueOf(headers, "hasleader"));
-      eagerProgress.add(valueOf(headers, "kvorum-eager-progress"));
+      String value = headers.get(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER));
+      hasLeader.add(value == null ? "none" : value);
       SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
       if (session != null) {
         clientCertificates.addAll(certificatesOf(session));
       }
       return next.startCall(call, headers);
     }
-  }
-
-  private static String valueOf(Metadata headers, String name) {
-    String value = headers.get(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER));
-    return value == null ? "none" : value;
   }
 
   private static List<Certificate> certificatesOf(SSLSession session) {

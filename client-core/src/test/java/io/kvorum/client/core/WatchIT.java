@@ -529,16 +529,6 @@ class WatchIT {
   }
 
   @Test
-  void trackedProgress_streamOpens_declinesEagerProgress() throws Exception {
-    try (RpcClient tracking = RpcClient.builder(first.endpoint()).trackWatchProgress().build()) {
-      tracking.watch().watch(WatchSpec.of("k"), new RecordingListener());
-      skipToCreateRequest(stream(first));
-
-      assertThat(first.eagerProgress).containsExactly("false");
-    }
-  }
-
-  @Test
   void trackedProgress_oldEtcdRespondsAheadOfEvents_skipsNoEvent() throws Exception {
     RecordingListener listener = new RecordingListener();
     try (RpcClient tracking = RpcClient.builder(first.endpoint()).trackWatchProgress().build()) {

@@ -4,7 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.SequencedMap;
 
-/// The streams of one event loop that have just requested progress, and are told of each new
+/// The streams of one event loop that have just requested progress twice, and are told of each new
 /// revision without asking again (decision 37).
 ///
 /// Kubernetes' API server holds a consistent read until its watch has reached the store's revision,
@@ -18,7 +18,7 @@ import java.util.SequencedMap;
 /// Confined to the event loop.
 final class EagerProgress {
   /// Twice the API server's interval. With less than one interval, its reads would wait for the
-  /// next request. With much more, a single read would cause many notifications that nobody needs.
+  /// next request. With much more, sporadic reads would cause many notifications that nobody needs.
   static final long PERIOD_NANOS = 200_000_000;
 
   /// The bucket gains a turn in this time. At a much higher rate, the notifications would take
@@ -40,11 +40,14 @@ final class EagerProgress {
     emptyAtNanos = nowNanos - MAX_TURNS * TURN_NANOS;
   }
 
-  /// Starts or extends a stream's period. It keeps its place in the queue.
-  void add(WatchStream stream, long nowNanos) {
-    tenants
-        .computeIfAbsent(stream.owner().tenant(), tenant -> new LinkedHashMap<>())
-        .put(stream, nowNanos + PERIOD_NANOS);
+  /// Starts or extends a stream's period, if its previous request was within one. It keeps its
+  /// place in the queue.
+  void onRequest(WatchStream stream, long nowNanos) {
+    if (stream.isRepeatedProgressRequest(nowNanos, PERIOD_NANOS)) {
+      tenants
+          .computeIfAbsent(stream.owner().tenant(), tenant -> new LinkedHashMap<>())
+          .put(stream, nowNanos + PERIOD_NANOS);
+    }
   }
 
   void remove(WatchStream stream) {

@@ -101,8 +101,8 @@ final class WatchLoop {
     openStreams.decrementAndGet();
   }
 
-  void startEagerProgress(WatchStream stream) {
-    eagerProgress.add(stream, nanoClock.getAsLong());
+  void onProgressRequest(WatchStream stream) {
+    eagerProgress.onRequest(stream, nanoClock.getAsLong());
   }
 
   StreamWatcherGroups newWatcherGroups(WatchStream stream) {

@@ -37,6 +37,7 @@ public final class WatchStream {
   private final WatchStats.StreamStats streamStats;
   private long rangeBytes;
   private long nextId;
+  private OptionalLong progressRequestedNanos = OptionalLong.empty();
   private long reportedRevision; // the last one that all watchers were told of
   private boolean closed;
   private boolean reserved;
@@ -227,20 +228,24 @@ public final class WatchStream {
   }
 
   /// Sends a stream-wide progress notification if all watchers are synced. Otherwise the request is
-  /// dropped, and the client must retry.
+  /// dropped, and the client must retry. A request that closely follows another one also starts or
+  /// extends [EagerProgress].
   public void requestProgress() {
     loop.execute(
         this,
         () -> {
           loop.notifySyncedWatchers();
           sendProgress();
+          loop.onProgressRequest(this);
         });
   }
 
-  /// For a short while, sends a stream-wide progress notification whenever the revision has moved,
-  /// within the limits of [EagerProgress].
-  public void startEagerProgress() {
-    loop.execute(this, () -> loop.startEagerProgress(this));
+  /// Records a progress request, and returns whether the previous one was less than `periodNanos`
+  /// before it.
+  boolean isRepeatedProgressRequest(long nowNanos, long periodNanos) {
+    OptionalLong previous = progressRequestedNanos;
+    progressRequestedNanos = OptionalLong.of(nowNanos);
+    return previous.isPresent() && nowNanos - previous.getAsLong() < periodNanos;
   }
 
   /// Sends a notification that was not requested, if it is news and the client is reading.

@@ -11,7 +11,7 @@
 /// more than its position, never blocks a writer and never misses an event. Revisions too large to
 /// buffer are streamed from history (`LargeRevisionHandler`).
 ///
-/// A stream that has just requested progress is also told of the revisions that do not concern it
+/// A stream that requests progress repeatedly is also told of the revisions that do not concern it
 /// (`EagerProgress`).
 ///
 /// The `apply` thread writes to the ring buffer, all stream state is confined to the stream's event

@@ -21,11 +21,15 @@ class EagerProgressTest {
 
   private record Client(WatchStream stream, RecordingSink sink) {
     /// Requests progress, and discards the messages so far.
-    Client ask() {
+    Client askOnce() {
       stream.requestProgress();
-      stream.startEagerProgress();
       var _ = sink.take();
       return this;
+    }
+
+    /// Starts a period of eager progress.
+    Client ask() {
+      return askOnce().askOnce();
     }
   }
 
@@ -70,6 +74,19 @@ class EagerProgressTest {
   }
 
   @Test
+  void streamAsksOncePerPeriod_otherKeysChange_getsOnlyResponses() {
+    Client sporadic = watch("api", "quiet").askOnce();
+    writeOtherKey(2);
+    assertThat(sporadic.sink().take()).isEmpty();
+
+    member.nanos += PERIOD_NANOS;
+    sporadic.askOnce();
+    writeOtherKey(2);
+
+    assertThat(sporadic.sink().take()).isEmpty();
+  }
+
+  @Test
   void streamAsked_loopRunsWithoutNewRevision_getsNothing() {
     writeOtherKey(2);
     Client client = watch("api", "quiet").ask();
@@ -85,7 +102,7 @@ class EagerProgressTest {
     Client once = watch("api", "quiet").ask();
     Client twice = watch("api", "quiet").ask();
     member.nanos += PERIOD_NANOS / 2;
-    twice.ask();
+    twice.askOnce();
     member.nanos += PERIOD_NANOS / 2;
 
     write("other");

@@ -279,7 +279,6 @@ final class WatchSimulation {
 
     private void requestProgress() {
       stream.requestProgress();
-      stream.startEagerProgress();
     }
 
     private void assertComplete() {

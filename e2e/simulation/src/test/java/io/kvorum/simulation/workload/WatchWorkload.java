@@ -105,7 +105,7 @@ final class WatchWorkload {
         while (!unsent.isEmpty() && (unsent.size() == watches.size() || scheduler.chance(0.1))) {
           create(unsent.remove());
         }
-        if (random.nextBoolean()) {
+        for (int left = random.nextInt(3); left > 0; left--) { // two start eager progress
           progressRequests++;
           call.sendMessage(
               WatchRequest.newBuilder()
@@ -192,6 +192,7 @@ final class WatchWorkload {
     private void onStreamProgress(long revision) {
       WATCH.check(progressRequests > 0, "%s reported progress without a request", member);
       boolean isEager = ++progressResponses > progressRequests;
+      WATCH.check(!isEager || progressRequests > 1, "%s repeated progress for one request", member);
       scheduler.timeline().count(isEager ? "watch progress, eager" : "watch progress on request");
       created.forEach(watch -> watch.onProgress(revision));
     }

@@ -50,13 +50,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   private static final Metadata.Key<String> CLIENT_API_VERSION =
       Metadata.Key.of("client-api-version", Metadata.ASCII_STRING_MARSHALLER);
 
-  /// With the value `false`, a progress request gets at most one response, as in etcd.
-  private static final Metadata.Key<String> EAGER_PROGRESS =
-      Metadata.Key.of("kvorum-eager-progress", Metadata.ASCII_STRING_MARSHALLER);
-
   private final ServerCall<WatchRequest, WatchResponse> call;
   private final boolean isGoClient;
-  private final boolean wantsEagerProgress;
   private final WatchService service;
   private final StreamAuthorizer authorizer;
   private final CallAccount account = CallAccount.current();
@@ -84,7 +79,6 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
       Executor loop) {
     this.call = call;
     this.isGoClient = headers.containsKey(CLIENT_API_VERSION);
-    this.wantsEagerProgress = !"false".equals(headers.get(EAGER_PROGRESS));
     this.service = service;
     this.authorizer = authorizer;
     this.loop = loop;
@@ -126,7 +120,7 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
     switch (request.getRequestUnionCase()) {
       case CREATE_REQUEST -> create(WatchRequests.create(request.getCreateRequest()));
       case CANCEL_REQUEST -> stream.cancel(request.getCancelRequest().getWatchId());
-      case PROGRESS_REQUEST -> requestProgress();
+      case PROGRESS_REQUEST -> stream.requestProgress();
       case REQUESTUNION_NOT_SET -> {}
     }
     chargeWatchers();
@@ -134,13 +128,6 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
       transport.defer(this::readNext);
     } else {
       readNext();
-    }
-  }
-
-  private void requestProgress() {
-    stream.requestProgress();
-    if (wantsEagerProgress) {
-      stream.startEagerProgress();
     }
   }
 

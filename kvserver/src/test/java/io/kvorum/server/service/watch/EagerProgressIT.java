@@ -5,7 +5,6 @@ import static io.kvorum.server.service.watch.WatchTestClient.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
-import io.grpc.Metadata;
 import io.kvorum.proto.etcd.WatchResponse;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -33,31 +32,30 @@ class EagerProgressIT {
     member.close();
   }
 
-  /// Returns a stream that has had the response to one progress request.
-  private WatchTestClient askOnce(Metadata headers) throws InterruptedException {
-    WatchTestClient client = new WatchTestClient(channel, UNBOUNDED, headers);
+  /// Returns a stream that has had the responses to `count` progress requests.
+  private WatchTestClient ask(int count) throws InterruptedException {
+    WatchTestClient client = new WatchTestClient(channel, UNBOUNDED);
     client.create(key("quiet"));
-    client.requestProgress();
     assertThat(client.next().getCreated()).isTrue();
-    assertThat(client.next().getWatchId()).isEqualTo(-1);
+    for (int i = 0; i < count; i++) {
+      client.requestProgress();
+      assertThat(client.next().getWatchId()).isEqualTo(-1);
+    }
     return client;
   }
 
   @Test
-  void twoCallsAsked_otherKeyChanges_onlyTheOneThatHasNotDeclinedIsNotified()
+  void twoCallsAsked_otherKeyChanges_onlyTheOneThatAskedTwiceIsNotified()
       throws InterruptedException {
-    Metadata decline = new Metadata();
-    decline.put(
-        Metadata.Key.of("kvorum-eager-progress", Metadata.ASCII_STRING_MARSHALLER), "false");
-    WatchTestClient declining = askOnce(decline);
-    WatchTestClient ordinary = askOnce(new Metadata());
+    WatchTestClient once = ask(1);
+    WatchTestClient twice = ask(2);
 
     member.put("other", "v");
 
-    WatchResponse notification = ordinary.next();
+    WatchResponse notification = twice.next();
     assertThat(notification.getWatchId()).isEqualTo(-1);
     assertThat(notification.getHeader().getRevision()).isEqualTo(2);
-    declining.cancel(0); // its response would follow a notification
-    assertThat(declining.next().getCanceled()).isTrue();
+    once.cancel(0); // its response would follow a notification
+    assertThat(once.next().getCanceled()).isTrue();
   }
 }

@@ -28,10 +28,6 @@ final class WatchTestClient {
   private final CompletableFuture<Status> closed = new CompletableFuture<>();
 
   WatchTestClient(Channel channel, int initialDemand) {
-    this(channel, initialDemand, new Metadata());
-  }
-
-  WatchTestClient(Channel channel, int initialDemand, Metadata headers) {
     call = channel.newCall(WatchGrpc.getWatchMethod(), CallOptions.DEFAULT);
     call.start(
         new ClientCall.Listener<>() {
@@ -45,7 +41,7 @@ final class WatchTestClient {
             closed.complete(status);
           }
         },
-        headers);
+        new Metadata());
     request(initialDemand);
   }
 
