@@ -66,9 +66,12 @@ public final class ConnectionAccount {
   }
 
   /// Records that the member has refused something to this connection. See also
-  /// [CallAccount#recordRefusal].
+  /// [CallAccount#recordRefusal]. Nothing is recorded once the connection has closed: its calls that
+  /// are still pending then fail to allocate, however much memory there is.
   public void recordRefusal(Refusals.Reason reason) {
-    ledger.refusals().record(reason, client.tenant());
+    if (!isClosed) {
+      ledger.refusals().record(reason, client.tenant());
+    }
   }
 
   /// Returns whether the connection is [established][ConnectionSlots], or can be now, which it must

@@ -397,7 +397,7 @@ public final class MemoryLedger {
   private record Eviction(ConnectionAccount victim, Refusals.Reason reason) {
     void execute() {
       victim.disconnect();
-      victim.recordRefusal(reason);
+      victim.ledger().refusals.record(reason, victim.client().tenant());
     }
   }
 

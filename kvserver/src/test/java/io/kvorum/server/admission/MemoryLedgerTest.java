@@ -96,6 +96,18 @@ class MemoryLedgerTest {
   }
 
   @Test
+  void clientDisconnects_itsPendingCallAllocates_isNotReportedAsRefused() {
+    MemoryLedger idle = new MemoryLedger(32 * MIB, 100, 8);
+    ConnectionAccount connection = idle.open("10.0.0.1", () -> {});
+    CallAccount pending = connection.openCall();
+
+    connection.close();
+
+    assertThat(pending.tryCharge(1_000)).isFalse();
+    assertThat(idle.refusals().summaries()).isEmpty();
+  }
+
+  @Test
   void connectionAuthenticates_takesItsReservationsToItsUser() {
     MemoryLedger ledger = new MemoryLedger(32 * MIB, 100, 8);
     ConnectionAccount connection = ledger.open("10.0.0.1", () -> {});
