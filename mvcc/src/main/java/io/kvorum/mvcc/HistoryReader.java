@@ -2,15 +2,18 @@ package io.kvorum.mvcc;
 
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.mvcc.ChangeFinder.Budget;
+import io.kvorum.mvcc.HistoryEvent.PrevKvMode;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryIterator;
 import io.kvorum.mvcc.rocks.HistoryTable;
+import io.kvorum.mvcc.rocks.StateRecord;
 import io.kvorum.mvcc.rocks.StateView;
 import io.kvorum.mvcc.rocks.StoredRecord;
 import io.kvorum.mvcc.rocks.ValueTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /// Reads one slice of the changes of some keys, as watch events (spec/mvcc.md §6). Throws
 /// [io.kvorum.mvcc.rocks.HistoryGapException] rather than skip a missing row.
@@ -32,14 +35,16 @@ final class HistoryReader {
   private final StateView view;
   private final HistoryTable history;
   private final long currentRevision;
+  private final long compactedRevision;
   private final RangeSet keys;
   private final List<HistoryEntry> matches = new ArrayList<>();
   private long matchedBytes;
 
-  HistoryReader(StateView view, long currentRevision, RangeSet keys) {
+  HistoryReader(StateView view, StateRecord state, RangeSet keys) {
     this.view = view;
     this.history = new HistoryTable(view);
-    this.currentRevision = currentRevision;
+    this.currentRevision = state.currentRevision();
+    this.compactedRevision = state.compactedRevision();
     this.keys = keys;
   }
 
@@ -84,10 +89,9 @@ final class HistoryReader {
     return sliceBefore(Math.max(fromRevision, currentRevision + 1));
   }
 
-  /// Tries to add all changes from `revision` on, and returns whether it has. That revision follows
-  /// the first of the slice, so it is above the compacted one.
+  /// Tries to add all changes from `revision` on, and returns whether it has.
   private boolean findRest(long revision, Budget budget) {
-    if (matches.size() > budget.cost() / QUIET_DIVISOR) {
+    if (revision <= compactedRevision || matches.size() > budget.cost() / QUIET_DIVISOR) {
       return false;
     }
     Optional<List<HistoryEntry>> rest =
@@ -110,8 +114,38 @@ final class HistoryReader {
     return new HistorySlice(changeSets, nextRevision);
   }
 
+  /// See [ReadTxn#forEachEvent]. Returns whether all were visited.
+  static boolean visit(
+      StateView view,
+      Revision from,
+      long lastRevision,
+      PrevKvMode prevKvMode,
+      Predicate<HistoryEvent> visitor) {
+    HistoryTable history = new HistoryTable(view);
+    try (HistoryIterator entries = history.scan(from.main(), from.sub(), lastRevision)) {
+      HistoryEntry entry = entries.next();
+      while (entry != null && visitor.test(toEvent(view, history, entry, prevKvMode))) {
+        entry = entries.next();
+      }
+      return entry == null;
+    }
+  }
+
+  private static HistoryEvent toEvent(
+      StateView view, HistoryTable history, HistoryEntry entry, PrevKvMode prevKvMode) {
+    return new HistoryEvent(
+        new Revision(entry.mainRevision(), entry.subRevision()),
+        UnsafeByteOperations.unsafeWrap(entry.key()),
+        entry.newRecord().isLive() ? Change.Kind.PUT : Change.Kind.DELETE,
+        () ->
+            switch (prevKvMode) {
+              case INCLUDE -> toChange(view, history, entry);
+              case OMIT -> Change.load(view, entry.key(), entry.newRecord());
+            });
+  }
+
   /// Converts an entry to a change, including the previous key-value.
-  static Change toChange(StateView view, HistoryTable history, HistoryEntry entry) {
+  private static Change toChange(StateView view, HistoryTable history, HistoryEntry entry) {
     StoredRecord previous = PrevKvResolver.resolve(history, entry.newRecord(), entry.oldRecord());
     return Change.of(
         entry.key(),

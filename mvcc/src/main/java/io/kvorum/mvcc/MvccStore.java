@@ -217,12 +217,6 @@ public final class MvccStore implements AutoCloseable {
     throw new IllegalStateException("the store is closed");
   }
 
-  /// Opens a cursor over the changes in `revision`, which must not exceed the current revision. The
-  /// caller must close it. Throws [RevisionOutOfRangeException] if the revision has been compacted.
-  public RevisionCursor openRevisionCursor(long revision, RevisionCursor.PrevKvMode prevKvMode) {
-    return RevisionCursor.open(read(), revision, prevKvMode);
-  }
-
   /// Pins the published state for [DbMaintenance], which is closed before the last pin is released.
   private PinnedState retainPublished() {
     PinnedState pinnedState = publishedState;

@@ -3,6 +3,7 @@ package io.kvorum.mvcc;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.common.Invariant;
+import io.kvorum.mvcc.HistoryEvent.PrevKvMode;
 import io.kvorum.mvcc.rocks.HistoryEntry;
 import io.kvorum.mvcc.rocks.HistoryGapException;
 import io.kvorum.mvcc.rocks.HistoryIterator;
@@ -72,7 +73,7 @@ public final class ReadTxn implements AutoCloseable {
   }
 
   /// Returns the latest published start of the [UndoWindow], which can be newer than the pinned
-  /// state. Only [#versions] and [#metadata] can read between it and the compacted revision.
+  /// state. Only versions, metadata and events can be read between it and the compacted revision.
   public long retainedRevision() {
     return isUndoWindowHidden ? store.compactedRevision() : store.retainedRevision();
   }
@@ -259,19 +260,47 @@ public final class ReadTxn implements AutoCloseable {
 
   /// Reads the changes of `keys` in whole revisions starting at `fromRevision`, up to `maxRows`
   /// changes and about `maxBytes` bytes. It covers at least one revision, unless the first is in
-  /// the future, or too large for a slice. Throws [RevisionOutOfRangeException] if `fromRevision`
-  /// is below the compacted revision; events *at* the compacted revision are retained.
+  /// the future, or too large for a slice. Throws [RevisionOutOfRangeException] unless the events
+  /// of `fromRevision` are [retained][#checkHasEvents].
   public HistorySlice history(RangeSet keys, long fromRevision, int maxRows, long maxBytes) {
+    return readEvents(
+        fromRevision,
+        () ->
+            new HistoryReader(view(), pinnedState.state(), keys)
+                .readSlice(fromRevision, maxRows, maxBytes));
+  }
+
+  /// Visits the changes from `from` through `lastRevision`, until the visitor returns false. Unlike
+  /// [#history], it can begin and end within a revision, and so read one of any size.
+  public void forEachEvent(
+      Revision from, long lastRevision, PrevKvMode prevKvMode, Predicate<HistoryEvent> visitor) {
+    StateView view = pinnedState().view().withoutCacheFill();
+    var unused =
+        readEvents(
+            from.main(), () -> HistoryReader.visit(view, from, lastRevision, prevKvMode, visitor));
+  }
+
+  private <T> T readEvents(long revision, Supplier<T> body) {
+    checkHasEvents(revision);
+    try {
+      T result = runReportingFailures(body);
+      checkHasEvents(revision);
+      return result;
+    } catch (HistoryGapException e) {
+      checkHasEvents(revision);
+      throw reportDataLoss(e);
+    }
+  }
+
+  /// Watchers can read the undo window, but not across revisions that were skipped. The events at
+  /// its start can have lost their previous key-values.
+  private void checkHasEvents(long revision) {
     checkOpen();
-    checkNotCompacted(fromRevision);
-    HistorySlice slice =
-        readChecked(
-            fromRevision,
-            () ->
-                new HistoryReader(view(), currentRevision(), keys)
-                    .readSlice(fromRevision, maxRows, maxBytes));
-    checkNotCompacted(fromRevision);
-    return slice;
+    long compactedRevision = store.compactedRevision();
+    if (revision < compactedRevision
+        && (revision < retainedRevision() || revision <= skippedRevisions().latestEnd())) {
+      throw RevisionOutOfRangeException.compacted(revision, compactedRevision);
+    }
   }
 
   /// Visits the changes in the revisions after `after`, oldest first and without previous values,

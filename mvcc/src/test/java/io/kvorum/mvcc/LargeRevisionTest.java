@@ -1,14 +1,12 @@
 package io.kvorum.mvcc;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.HistoryEvent.PrevKvMode;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -70,35 +68,20 @@ class LargeRevisionTest {
   }
 
   @Test
-  void keyChangedTwice_historyCompactedAndDroppedConcurrently_openRevisionIsFullyRead() {
+  void keyChangedTwice_readFromEachPosition_continuesThere() {
     put(KEYS);
     long revision = changeOneAndDeleteAll();
     put(1);
-    store.flush();
-    List<Change> expected = changesOf(revision);
+    List<Change> all = changesFrom(new Revision(revision, 0), revision + 1);
 
-    List<Change> read = new ArrayList<>();
-    try (RevisionCursor cursor =
-        store.openRevisionCursor(revision, RevisionCursor.PrevKvMode.INCLUDE)) {
-      read.add(cursor.next().orElseThrow());
-      ApplyBatch batch = store.newBatch();
-      batch.compact(revision + 1);
-      batch.commit(++index, 1);
-      CompletableFuture<Void> deleted = store.compactPhysically(revision + 1);
-      while (!deleted.isDone()) {
-        store.newBatch().commit(++index, 1); // each purges some tombstones
-      }
-      cursor.next().ifPresent(read::add);
-      readAll(cursor, read);
-    }
-
-    assertThat(read)
-        .isEqualTo(expected)
-        .hasSize(KEYS + 1)
+    assertThat(all.subList(0, KEYS + 1))
         .allMatch(change -> change.previous().orElseThrow().value().equals(VALUE));
-    assertThatThrownBy(() -> store.openRevisionCursor(revision, RevisionCursor.PrevKvMode.INCLUDE))
-        .isInstanceOf(RevisionOutOfRangeException.class);
-    assertThat(store.openReadCount()).isZero();
+    for (int sub = 1; sub <= KEYS + 1; sub++) {
+      assertThat(
+              changesFrom(new Revision(revision, sub), revision + 1)
+                  .equals(all.subList(sub, KEYS + 2)))
+          .isTrue();
+    }
   }
 
   private long changeOneAndDeleteAll() {
@@ -148,20 +131,15 @@ class LargeRevisionTest {
   }
 
   private List<Change> changesOf(long revision) {
-    List<Change> changes = new ArrayList<>();
-    try (RevisionCursor cursor =
-        store.openRevisionCursor(revision, RevisionCursor.PrevKvMode.INCLUDE)) {
-      readAll(cursor, changes);
-    }
-    return changes;
+    return changesFrom(new Revision(revision, 0), revision);
   }
 
-  private static void readAll(RevisionCursor cursor, List<Change> changes) {
-    Optional<Change> next = cursor.next();
-    while (next.isPresent()) {
-      changes.add(next.get());
-      next = cursor.next();
+  private List<Change> changesFrom(Revision from, long last) {
+    List<Change> changes = new ArrayList<>();
+    try (ReadTxn read = store.read()) {
+      read.forEachEvent(from, last, PrevKvMode.INCLUDE, event -> changes.add(event.change().get()));
     }
+    return changes;
   }
 
   private void put(int keys) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.kvorum.mvcc.HistoryEvent.PrevKvMode;
 import io.kvorum.mvcc.rocks.StorageException;
 import io.kvorum.mvcc.rocks.StoreOpenException;
 import java.io.IOException;
@@ -96,9 +97,9 @@ class SstCorruptionTest {
 
   @Test
   void corruptBlock_changesRead_failsTheStore() {
-    try (RevisionCursor changes =
-        store.store().openRevisionCursor(corruptRevision, RevisionCursor.PrevKvMode.INCLUDE)) {
-      assertReported(changes::next);
+    Revision from = new Revision(corruptRevision, 0);
+    try (ReadTxn read = store.store().read()) {
+      assertReported(() -> read.forEachEvent(from, corruptRevision, PrevKvMode.INCLUDE, _ -> true));
     }
   }
 

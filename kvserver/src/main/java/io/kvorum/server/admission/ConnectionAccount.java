@@ -66,8 +66,8 @@ public final class ConnectionAccount {
   }
 
   /// Records that the member has refused something to this connection. See also
-  /// [CallAccount#recordRefusal]. Nothing is recorded once the connection has closed: its calls that
-  /// are still pending then fail to allocate, however much memory there is.
+  /// [CallAccount#recordRefusal]. Nothing is recorded once the connection has closed: its calls
+  /// that are still pending then fail to allocate, however much memory there is.
   public void recordRefusal(Refusals.Reason reason) {
     if (!isClosed) {
       ledger.refusals().record(reason, client.tenant());

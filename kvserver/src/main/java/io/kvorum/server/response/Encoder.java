@@ -7,4 +7,9 @@ import java.io.IOException;
 @FunctionalInterface
 public interface Encoder {
   void writeTo(CodedOutputStream out) throws IOException;
+
+  /// Returns an encoder for those of the bytes that are in `[from, to)`.
+  default Encoder slice(long from, long to) {
+    return out -> Slice.write(this, from, to, out);
+  }
 }

@@ -8,16 +8,15 @@ import io.netty.buffer.ByteBufAllocator;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
 /// Encodes bytes into pooled direct buffers, which the socket takes without another copy. The
 /// caller accounts for their memory.
-public final class NetworkBuffers {
+final class NetworkBuffers {
   /// Each buffer is freed, and counts as progress, once it has been sent. Much smaller ones would
   /// cost more time to allocate than to fill.
-  static final int BLOCK_BYTES = 64 << 10;
+  private static final int BLOCK_BYTES = 64 << 10;
 
   /// Small fields are coalesced in a buffer of this size, and large ones bypass it.
   private static final int ENCODER_BYTES = 1 << 10;
@@ -30,50 +29,7 @@ public final class NetworkBuffers {
   /// Returns buffers with exactly the `length` bytes that `encoder` writes. The caller must release
   /// them.
   static List<ByteBuf> encode(int length, Encoder encoder) {
-    return encode(length, BLOCK_BYTES, encoder);
-  }
-
-  /// Like [#encode], but returns a single buffer, of which several pieces can take slices.
-  public static ByteBuf encodeToShare(int length, Encoder encoder) {
-    return encode(length, length, encoder).getFirst();
-  }
-
-  /// Returns whether `encoder`, which must write as many bytes as the buffer has, writes the same.
-  public static boolean isEncodingOf(ByteBuf expected, Encoder encoder) {
-    Comparison comparison = new Comparison(expected.nioBuffer());
-    try {
-      CodedOutputStream out = CodedOutputStream.newInstance(comparison, ENCODER_BYTES);
-      encoder.writeTo(out);
-      out.flush();
-    } catch (IOException e) {
-      throw new UncheckedIOException("unexpected I/O error comparing bytes", e);
-    }
-    return comparison.isEqual;
-  }
-
-  private static final class Comparison extends OutputStream {
-    private final ByteBuffer expected;
-    private int position;
-    private boolean isEqual = true;
-
-    Comparison(ByteBuffer expected) {
-      this.expected = expected;
-    }
-
-    @Override
-    public void write(int b) {
-      isEqual &= expected.get(position++) == (byte) b;
-    }
-
-    @Override
-    public void write(byte[] bytes, int offset, int length) {
-      isEqual &= expected.slice(position, length).equals(ByteBuffer.wrap(bytes, offset, length));
-      position += length;
-    }
-  }
-
-  private static List<ByteBuf> encode(int length, int blockBytes, Encoder encoder) {
-    Blocks blocks = new Blocks(length, blockBytes);
+    Blocks blocks = new Blocks(length);
     boolean isComplete = false;
     try {
       CodedOutputStream out =
@@ -98,11 +54,9 @@ public final class NetworkBuffers {
 
   private static final class Blocks extends OutputStream {
     private final List<ByteBuf> buffers = new ArrayList<>(1);
-    private final int blockBytes;
     private int unallocatedBytes;
 
-    Blocks(int length, int blockBytes) {
-      this.blockBytes = blockBytes;
+    Blocks(int length) {
       this.unallocatedBytes = length;
     }
 
@@ -124,7 +78,7 @@ public final class NetworkBuffers {
     private ByteBuf writableBlock() {
       if (buffers.isEmpty() || !buffers.getLast().isWritable()) {
         Invariant.check(unallocatedBytes > 0, "a response is longer than expected");
-        int capacity = Math.min(unallocatedBytes, blockBytes);
+        int capacity = Math.min(unallocatedBytes, BLOCK_BYTES);
         try {
           buffers.add(ByteBufAllocator.DEFAULT.directBuffer(capacity, capacity));
         } catch (OutOfMemoryError e) {

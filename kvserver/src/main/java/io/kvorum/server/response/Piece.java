@@ -4,7 +4,6 @@ import com.google.protobuf.MessageLite;
 import io.kvorum.server.admission.Purpose;
 import io.kvorum.server.admission.Reservation;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -62,7 +61,6 @@ public final class Piece {
   private final ResponseStream stream;
   private final List<Part> parts = new ArrayList<>(1);
   private final List<Ahead> ahead = new ArrayList<>(0);
-  private Runnable afterSent = () -> {};
 
   // These are guarded by `this`.
   private @Nullable Reservation reservation;
@@ -135,29 +133,6 @@ public final class Piece {
     bytes.buffers.clear();
   }
 
-  /// Continues the message with bytes whose memory the source has reserved itself. It must keep
-  /// that until the piece [has been sent][#afterSent]. The bytes are not copied.
-  public void appendReserved(ByteBuf bytes, int offset, int length) {
-    for (int done = 0; done < length; done += NetworkBuffers.BLOCK_BYTES) {
-      buffers()
-          .add(
-              bytes.retainedSlice(
-                  offset + done, Math.min(length - done, NetworkBuffers.BLOCK_BYTES)));
-    }
-  }
-
-  /// See [#appendReserved(ByteBuf, int, int)].
-  public void appendReserved(byte[] bytes) {
-    ByteBuf buffer = Unpooled.wrappedBuffer(bytes);
-    appendReserved(buffer, 0, bytes.length);
-    buffer.release();
-  }
-
-  /// Sets the action that runs on the event loop once the piece has been sent or discarded.
-  public void afterSent(Runnable action) {
-    afterSent = action;
-  }
-
   private List<ByteBuf> buffers() {
     if (parts.isEmpty()) {
       parts.add(new Part(-1, 0, new ArrayList<>()));
@@ -215,6 +190,5 @@ public final class Piece {
       resize(0);
       charge(0);
     }
-    afterSent.run();
   }
 }

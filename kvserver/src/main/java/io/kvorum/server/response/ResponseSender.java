@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the call's event loop.
 public final class ResponseSender {
   /// The sender is ready while less than this is unsent, as gRPC would be.
-  public static final int READY_BYTES = 32 << 10;
+  private static final int READY_BYTES = 32 << 10;
 
   private final ResponseStream stream;
   private final Runnable sendPlaceholder;
@@ -34,6 +34,7 @@ public final class ResponseSender {
   private long missingBytes; // of the message that has begun
   private boolean isPulling;
   private boolean isResumePending;
+  private boolean isReadyAwaited;
   private boolean isClosed;
 
   /// @param sendPlaceholder sends any message on the call; see [ResponseStream]
@@ -51,9 +52,30 @@ public final class ResponseSender {
     this.onReady = onReady;
   }
 
-  /// Returns whether another source can be added without piling up behind the others.
+  /// Returns whether another source can be added without piling up behind the others. If not,
+  /// `onReady` runs once it can.
+  ///
+  /// Small pieces are charged to the connection. While client memory is short, a call therefore has
+  /// only one at a time, so that a connection with many streams is not closed for being slow.
   public boolean isReady() {
-    return sources.isEmpty() && unsentBytes < READY_BYTES && finalStatus == null && !isClosed;
+    boolean isReady =
+        sources.isEmpty()
+            && finalStatus == null
+            && !isClosed
+            && (unsentBytes == 0
+                || (unsentBytes < READY_BYTES && !stream.account().connection().isUnderPressure()));
+    isReadyAwaited |= !isReady;
+    return isReady;
+  }
+
+  /// Runs `onReady` if it is due, and returns whether it was.
+  private boolean reportReadiness() {
+    if (!isReadyAwaited || !isReady()) {
+      return false;
+    }
+    isReadyAwaited = false;
+    onReady.run();
+    return true;
   }
 
   /// Sends a source's messages after those of the earlier ones, and then closes it.
@@ -192,9 +214,7 @@ public final class ResponseSender {
   private void resume() {
     isResumePending = false;
     pull();
-    if (isReady()) {
-      onReady.run();
-    }
+    var unused = reportReadiness();
   }
 
   /// Counts what the transport still has of one piece.
@@ -220,12 +240,9 @@ public final class ResponseSender {
     /// until a watch stream's turn is part of the delay that throttles writes.
     @Override
     public void accept(int sentBytes) {
-      boolean wasReady = isReady();
       unsentBytes -= sentBytes;
       subtract(sentBytes);
-      if (!wasReady && isReady()) {
-        onReady.run();
-      } else if (!isResumePending && canRead()) {
+      if (!reportReadiness() && !isResumePending && canRead()) {
         isResumePending = true;
         stream.loop().execute(ResponseSender.this::resume);
       }

@@ -36,6 +36,9 @@ public final class FakeResponseStream extends ResponseStream {
 
   public Runnable onReady = () -> {};
 
+  /// Runs after the sender has been told that a buffer was sent, before any task.
+  public Runnable afterRead = () -> {};
+
   private final CallAccount account;
   private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
   private final Queue<Map.Entry<ByteBuf, IntConsumer>> unread = new ArrayDeque<>();
@@ -94,6 +97,7 @@ public final class FakeResponseStream extends ResponseStream {
       next.getKey().release();
       received.write(bytes, 0, bytes.length);
       next.getValue().accept(bytes.length);
+      afterRead.run();
       runTasks();
     }
     return next != null;

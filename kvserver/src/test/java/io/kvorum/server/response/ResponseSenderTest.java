@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
+import io.kvorum.server.admission.ConnectionAccount;
 import io.kvorum.server.admission.Purpose;
 import io.kvorum.server.admission.Reservation;
 import java.util.ArrayDeque;
@@ -69,14 +70,29 @@ class ResponseSenderTest {
   void lastBytesAreSent_readinessIsReportedBeforeTheQueuedTasks() {
     List<String> events = new ArrayList<>();
     stream.onReady = () -> events.add("ready");
-    stream.sender.send(piece -> {
-      piece.afterSent(() -> stream.loop().execute(() -> events.add("task")));
-      return new BytesSource(40_000, 1).read(piece);
-    });
+    stream.afterRead = () -> events.add("returned");
+    stream.sender.send(new BytesSource(40_000, 1));
+    assertThat(stream.sender.isReady()).isFalse();
 
     assertThat(stream.readMessages()).hasSize(1);
 
-    assertThat(events).containsExactly("ready", "task");
+    assertThat(events).containsExactly("ready", "returned");
+  }
+
+  @Test
+  void clientMemoryIsShort_smallPieceIsUnsent_isReadyOnlyOnceItHasBeenSent() {
+    List<String> events = new ArrayList<>();
+    stream.onReady = () -> events.add("ready");
+    stream.sender.send(new BytesSource(100, 1));
+    assertThat(stream.sender.isReady()).isTrue();
+    ConnectionAccount other = stream.ledger.open("10.0.0.2", () -> {});
+
+    other.chargeHeap(stream.ledger.limitBytes() - MIB);
+    assertThat(stream.sender.isReady()).isFalse();
+    other.chargeHeap(MIB - stream.ledger.limitBytes());
+
+    assertThat(stream.readMessages()).hasSize(1);
+    assertThat(events).containsExactly("ready");
   }
 
   @Test

@@ -18,21 +18,17 @@ public final class HistoryIterator implements AutoCloseable {
   private int subRevision;
   private boolean started;
 
-  HistoryIterator(StateView view, long from, long endRevision, int endSubRevision) {
-    this(
+  HistoryIterator(
+      StateView view, long from, int fromSubRevision, long endRevision, int endSubRevision) {
+    this.mainRevision = Math.max(from, FIRST_REVISION);
+    this.subRevision = fromSubRevision;
+    this.started = fromSubRevision > 0;
+    this.lastRevision = endSubRevision > 0 ? endRevision : endRevision - 1;
+    this.rows =
         view.scan(
             ColumnFamily.HISTORY,
-            KeyLayout.historyKey(Math.max(from, FIRST_REVISION), 0),
-            KeyLayout.historyKey(endRevision, endSubRevision)),
-        Math.max(from, FIRST_REVISION),
-        endSubRevision > 0 ? endRevision : endRevision - 1);
-  }
-
-  /// Wraps `rows`, which must be positioned at the first entry of `mainRevision`.
-  HistoryIterator(RowCursor rows, long mainRevision, long lastRevision) {
-    this.rows = rows;
-    this.mainRevision = mainRevision;
-    this.lastRevision = lastRevision;
+            KeyLayout.historyKey(mainRevision, fromSubRevision),
+            KeyLayout.historyKey(endRevision, endSubRevision));
   }
 
   /// Returns the next entry, or `null` at the end.

@@ -22,12 +22,17 @@ public final class HistoryTable {
 
   /// Scans the main revisions `[from, last]`. Revision 1 has no entries.
   public HistoryIterator scan(long from, long last) {
-    return new HistoryIterator(view, from, last + 1, 0);
+    return scan(from, 0, last);
+  }
+
+  /// Like [#scan(long, long)], from a sub revision on, which can be the one after the last.
+  public HistoryIterator scan(long from, int fromSubRevision, long last) {
+    return new HistoryIterator(view, from, fromSubRevision, last + 1, 0);
   }
 
   /// Scans from main revision `from` up to (`endRevision`, `endSubRevision`), exclusive. The
   /// applier needs this bound because a crash can leave rows beyond its current position (mvcc-W3).
   public HistoryIterator scanUpTo(long from, long endRevision, int endSubRevision) {
-    return new HistoryIterator(view, from, endRevision, endSubRevision);
+    return new HistoryIterator(view, from, 0, endRevision, endSubRevision);
   }
 }

@@ -59,17 +59,6 @@ public final class SnapshotView implements StateView, AutoCloseable {
     return new LimitedView(snapshot, limit);
   }
 
-  /// Opens the entries of one main revision for a potentially long read; see [RevisionEntries]. The
-  /// result must be closed before this view.
-  public RevisionEntries openRevision(long mainRevision) {
-    byte[] from = KeyLayout.historyKey(mainRevision, 0);
-    byte[] end = KeyLayout.historyKey(mainRevision + 1, 0);
-    return new RevisionEntries(
-        snapshot.scanWithoutCacheFill(ColumnFamily.HISTORY, from, end),
-        snapshot.scanWithoutCacheFill(ColumnFamily.HISTORY, from, end),
-        mainRevision);
-  }
-
   /// Scans the history backward, from just before (`endRevision`, `endSubRevision`) to the first
   /// entry of `firstRevision`.
   public ReverseHistoryIterator scanHistoryBackward(

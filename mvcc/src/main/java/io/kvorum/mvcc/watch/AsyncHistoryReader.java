@@ -1,13 +1,9 @@
 package io.kvorum.mvcc.watch;
 
-import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.HistorySlice;
 import io.kvorum.mvcc.RangeSet;
-import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
-import java.util.Optional;
+import io.kvorum.mvcc.Revision;
 import java.util.OptionalLong;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
@@ -37,7 +33,6 @@ final class AsyncHistoryReader {
   private final WatchLimits.Slice limits;
   private final Executor workers;
   private final LongSupplier nanoClock;
-  private final Set<ChunkedEventReader> open = ConcurrentHashMap.newKeySet();
   private volatile SliceStats lastStats = new SliceStats(0, 0, 0);
   private volatile boolean closed;
 
@@ -67,6 +62,10 @@ final class AsyncHistoryReader {
     this.limits = limits;
     this.workers = workers;
     this.nanoClock = nanoClock;
+  }
+
+  HistorySource source() {
+    return historySource;
   }
 
   long currentRevision() {
@@ -118,81 +117,19 @@ final class AsyncHistoryReader {
   /// the compacted revision if the revision has been compacted, or empty otherwise.
   void runSizingPass(SizingPass pass, Executor loop, Consumer<OptionalLong> callback) {
     workers.execute(() -> {
-      switch (historySource.open(pass.revision(), pass.prevKvMode())) {
-        case HistorySource.OpenResult.Changes(var next, var close, var unused) -> {
-          for (Optional<Change> change = next.get();
-              change.isPresent() && !closed;
-              change = next.get()) {
-            pass.add(EncodedEvent.of(change.get()));
-          }
-          close.run();
-          dispatch(OptionalLong.empty(), loop, callback);
+      if (!closed) {
+        OptionalLong compactedRevision =
+            historySource.forEachEvent(
+                new Revision(pass.revision(), 0),
+                pass.revision(),
+                pass.prevKvMode(),
+                event -> {
+                  pass.add(EncodedEvent.of(event.change().get()));
+                  return !closed;
+                });
+        if (!closed) {
+          loop.execute(() -> callback.accept(compactedRevision));
         }
-        case HistorySource.OpenResult.Compacted(long compactedRevision) ->
-            dispatch(OptionalLong.of(compactedRevision), loop, callback);
-      }
-    });
-  }
-
-  private <T> void dispatch(T result, Executor loop, Consumer<T> callback) {
-    if (!closed) {
-      loop.execute(() -> callback.accept(result));
-    }
-  }
-
-  /// The result of opening a watcher's events for streaming.
-  sealed interface OpenResult {
-    record Opened(ChunkedEventReader events) implements OpenResult {}
-
-    /// The revision is now the compacted one, so the previous key-values that the sizing pass has
-    /// counted may be gone.
-    record SizeOutdated() implements OpenResult {}
-
-    /// The revision has been compacted.
-    record Compacted(long compactedRevision) implements OpenResult {}
-  }
-
-  /// Opens a watcher's events for streaming when they are too large to buffer. Passes them to
-  /// `callback` on the event loop, and invokes `onClosed` once they are closed.
-  ///
-  /// @param chunkBytes the heap budget per chunk
-  void open(
-      SizingPass.Result.Streamed match,
-      long chunkBytes,
-      Executor loop,
-      Consumer<OpenResult> callback,
-      Runnable onClosed) {
-    PrevKvMode prevKvMode =
-        match.watcher().recipientAt(match.revision()).withPrevKv()
-            ? PrevKvMode.INCLUDE
-            : PrevKvMode.OMIT;
-    workers.execute(() -> {
-      switch (historySource.open(match.revision(), prevKvMode)) {
-        case HistorySource.OpenResult.Changes changes
-            when changes.isCompactedRevision() && prevKvMode == PrevKvMode.INCLUDE -> {
-          changes.close().run();
-          dispatch(new OpenResult.SizeOutdated(), loop, callback);
-        }
-        case HistorySource.OpenResult.Changes changes -> {
-          ChunkedEventReader events =
-              new ChunkedEventReader(
-                  match,
-                  changes,
-                  chunkBytes,
-                  workers,
-                  loop,
-                  closedReader -> {
-                    open.remove(closedReader);
-                    onClosed.run();
-                  });
-          open.add(events);
-          if (closed) {
-            events.release();
-          }
-          dispatch(new OpenResult.Opened(events), loop, callback);
-        }
-        case HistorySource.OpenResult.Compacted(long compactedRevision) ->
-            dispatch(new OpenResult.Compacted(compactedRevision), loop, callback);
       }
     });
   }
@@ -201,6 +138,5 @@ final class AsyncHistoryReader {
   /// the store's data.
   void close() {
     closed = true;
-    open.forEach(ChunkedEventReader::release);
   }
 }

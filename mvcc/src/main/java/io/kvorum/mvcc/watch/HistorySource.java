@@ -1,11 +1,12 @@
 package io.kvorum.mvcc.watch;
 
-import io.kvorum.mvcc.Change;
+import io.kvorum.mvcc.HistoryEvent;
+import io.kvorum.mvcc.HistoryEvent.PrevKvMode;
 import io.kvorum.mvcc.HistorySlice;
 import io.kvorum.mvcc.RangeSet;
-import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
-import java.util.Optional;
-import java.util.function.Supplier;
+import io.kvorum.mvcc.Revision;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
 
 /// The store operations that unsynced watchers use to catch up. Thread-safe.
 interface HistorySource {
@@ -18,8 +19,14 @@ interface HistorySource {
   /// buffer. `fromRevision` must not exceed [#currentRevision()].
   ReadResult read(RangeSet keys, long fromRevision, int maxEvents, long maxBytes);
 
-  /// Opens a revision of any size, which must not exceed [#currentRevision()].
-  OpenResult open(long revision, PrevKvMode prevKvMode);
+  /// Visits the changes from `from` through `lastRevision`, which must not exceed
+  /// [#currentRevision()], until the visitor returns false. Returns the compacted revision if they
+  /// are gone, even if some have been visited.
+  OptionalLong forEachEvent(
+      Revision from, long lastRevision, PrevKvMode prevKvMode, Predicate<HistoryEvent> visitor);
+
+  /// Returns the oldest revision that has its events, which can lack their previous key-values.
+  long retainedRevision();
 
   /// The result of a read.
   sealed interface ReadResult {
@@ -27,19 +34,5 @@ interface HistorySource {
 
     /// The requested revision has been compacted.
     record Compacted(long compactedRevision) implements ReadResult {}
-  }
-
-  /// The result of opening a revision.
-  sealed interface OpenResult {
-    /// The revision's changes. They remain readable until closed, even if the revision is compacted
-    /// concurrently, and must be closed promptly. Not thread-safe.
-    ///
-    /// @param next returns the next change, or empty at the end
-    /// @param isCompactedRevision if true, the changes may have lost their previous key-values
-    record Changes(Supplier<Optional<Change>> next, Runnable close, boolean isCompactedRevision)
-        implements OpenResult {}
-
-    /// The revision has been compacted.
-    record Compacted(long compactedRevision) implements OpenResult {}
   }
 }

@@ -14,7 +14,7 @@ import java.util.concurrent.Executor;
 ///
 /// ```
 /// arrive ──▶ sizing pass ──few events───▶ buffer and send normally ────┐
-///    ▲            └────────many events──▶ wait for memory ──▶ stream ──┤
+///    ▲            └────────many events──▶ send from an EventCursor ────┤
 ///    └───────────────a watcher still has undelivered events────────────┴─▶ next revision
 /// ```
 ///
@@ -22,9 +22,6 @@ import java.util.concurrent.Executor;
 /// have received their events, which each watcher tracks through its own next revision.
 final class LargeRevisionHandler {
   private static final long NO_REVISION = 0;
-
-  /// A sink has one chunk that it is writing, and the next one.
-  private static final int CHUNKS_PER_DELIVERY = 2;
 
   private final AsyncHistoryReader history;
   private final WatchLimits.LargeRevision limits;
@@ -128,50 +125,20 @@ final class LargeRevisionHandler {
     }
   }
 
-  private void deliver(WatcherGroup group, Result.Streamed sizingResult) {
-    long chunkBytes = limits.chunkBytes() + sizingResult.maxEventBytes();
-    long chunks = Math.min(CHUNKS_PER_DELIVERY, sizingResult.eventCount());
-    Optional<Runnable> releaseChunks = group.stream().tryReserve(chunks * chunkBytes);
-    if (releaseChunks.isEmpty()) {
-      return; // the group is scheduled again when its stream is ready
-    }
-    group.state(State.READING);
-    history.open(
-        sizingResult,
-        limits.chunkBytes(),
-        loop,
-        result -> onOpened(group, sizingResult, result, releaseChunks.get()),
-        releaseChunks.get());
-  }
-
-  private void onOpened(
-      WatcherGroup group,
-      Result.Streamed match,
-      AsyncHistoryReader.OpenResult result,
-      Runnable releaseChunks) {
+  /// The store can have dropped the events, or the previous key-values that were counted, since the
+  /// sizing pass.
+  private void deliver(WatcherGroup group, Result.Streamed match) {
     Watcher watcher = match.watcher();
-    WatchStream stream = group.stream();
-    switch (result) {
-      case AsyncHistoryReader.OpenResult.Opened(ChunkedEventReader events) -> {
-        if (watcher.group() == group) {
-          stream.deliver(watcher, events);
-        } else {
-          events.close();
-        }
-      }
-      case AsyncHistoryReader.OpenResult.SizeOutdated() -> {
-        releaseChunks.run();
-        watcher.omitPrevKvsAt(match.revision());
-      }
-      case AsyncHistoryReader.OpenResult.Compacted(long compactedRevision) -> {
-        releaseChunks.run();
-        if (group.state() == State.READING) {
-          catchUpScheduler.onCompacted(group, compactedRevision);
-        }
-      }
+    long retainedRevision = history.source().retainedRevision();
+    if (match.revision() < retainedRevision) {
+      catchUpScheduler.onCompacted(group, retainedRevision);
+    } else if (match.revision() == retainedRevision
+        && watcher.recipientAt(match.revision()).withPrevKv()) {
+      watcher.omitPrevKvsAt(match.revision());
+    } else {
+      group.stream().deliver(match);
     }
-    stream.release();
-    resume(group);
+    catchUpScheduler.schedule(group);
   }
 
   private void resume(WatcherGroup group) {

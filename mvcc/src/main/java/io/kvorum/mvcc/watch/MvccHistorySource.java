@@ -1,11 +1,14 @@
 package io.kvorum.mvcc.watch;
 
+import io.kvorum.mvcc.HistoryEvent;
+import io.kvorum.mvcc.HistoryEvent.PrevKvMode;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.mvcc.RangeSet;
 import io.kvorum.mvcc.ReadTxn;
-import io.kvorum.mvcc.RevisionCursor;
-import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
+import io.kvorum.mvcc.Revision;
 import io.kvorum.mvcc.RevisionOutOfRangeException;
+import java.util.OptionalLong;
+import java.util.function.Predicate;
 
 /// A [HistorySource] backed by an [MvccStore]. Each slice is read from the latest published state.
 record MvccHistorySource(MvccStore store) implements HistorySource {
@@ -24,14 +27,19 @@ record MvccHistorySource(MvccStore store) implements HistorySource {
   }
 
   @Override
-  public OpenResult open(long revision, PrevKvMode prevKvMode) {
-    try {
-      RevisionCursor changes = store.openRevisionCursor(revision, prevKvMode);
-      return new OpenResult.Changes(
-          changes::next, changes::close, revision == changes.compactedRevision());
+  public OptionalLong forEachEvent(
+      Revision from, long lastRevision, PrevKvMode prevKvMode, Predicate<HistoryEvent> visitor) {
+    try (ReadTxn txn = store.read()) {
+      txn.forEachEvent(from, lastRevision, prevKvMode, visitor);
+      return OptionalLong.empty();
     } catch (RevisionOutOfRangeException e) {
-      return new OpenResult.Compacted(extractCompactedRevision(e));
+      return OptionalLong.of(extractCompactedRevision(e));
     }
+  }
+
+  @Override
+  public long retainedRevision() {
+    return store.undoWindow().start();
   }
 
   private static long extractCompactedRevision(RevisionOutOfRangeException e) {

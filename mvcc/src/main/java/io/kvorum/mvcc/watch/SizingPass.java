@@ -2,7 +2,7 @@ package io.kvorum.mvcc.watch;
 
 import static java.util.Objects.requireNonNull;
 
-import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
+import io.kvorum.mvcc.HistoryEvent.PrevKvMode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -51,8 +51,7 @@ final class SizingPass {
     /// The events do not fit in memory and must be streamed.
     ///
     /// @param bytes the total serialized size of the events in responses
-    /// @param maxEventBytes the heap size of the largest event
-    record Streamed(Watcher watcher, long revision, long eventCount, long bytes, long maxEventBytes)
+    record Streamed(Watcher watcher, long revision, long eventCount, long bytes)
         implements Result {}
 
     /// The events would fit in memory, but this pass ran out of buffer space.
@@ -123,7 +122,6 @@ final class SizingPass {
     private long eventCount;
     private long serializedSize;
     private long heapBytes;
-    private long maxEventBytes;
     private boolean isBuffering = true;
     private List<EncodedEvent> buffer = new ArrayList<>(0);
 
@@ -145,7 +143,6 @@ final class SizingPass {
       eventCount++;
       serializedSize += event.elementSize(watcher.recipient().withPrevKv());
       heapBytes += bytes;
-      maxEventBytes = Math.max(maxEventBytes, bytes);
       if (isBuffering) {
         buffer.add(event);
         bufferedBytes += bytes;
@@ -162,7 +159,7 @@ final class SizingPass {
         return new Result.NoEvents();
       }
       if (heapBytes > limits.chunkBytes()) {
-        return new Result.Streamed(watcher, revision, eventCount, serializedSize, maxEventBytes);
+        return new Result.Streamed(watcher, revision, eventCount, serializedSize);
       }
       if (!isBuffering) {
         return new Result.Deferred();

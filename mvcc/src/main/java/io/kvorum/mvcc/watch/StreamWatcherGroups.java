@@ -128,7 +128,7 @@ final class StreamWatcherGroups {
   /// Sends the events from the revision that was just matched. If the stream cannot accept them, or
   /// its tenant has had its share, the live group becomes unsynced.
   void deliverLive(WatchEventBatch batch, RevisionBlock block) {
-    if (liveGroupSynced && stream.isWithinShare() && stream.tryAccept(batch)) {
+    if (liveGroupSynced && stream.isWithinShare() && stream.isReady()) {
       stream.deliver(batch, block.revision());
     } else {
       markUnsynced(block.revision());

@@ -8,6 +8,7 @@ final class WatchEventBatch {
   private final Watcher watcher;
   private final List<EncodedEvent> events;
   private long eventBytes;
+  private long firstRevision;
   private long lastRevision;
 
   WatchEventBatch(Watcher watcher) {
@@ -19,11 +20,13 @@ final class WatchEventBatch {
     this.watcher = watcher;
     this.events = events;
     this.eventBytes = EncodedEvent.totalSize(events, watcher.recipient().withPrevKv());
+    this.firstRevision = revision;
     this.lastRevision = revision;
   }
 
   void add(EncodedEvent event, long revision) {
     EncodedEvent visible = watcher.visiblePart(event, revision);
+    firstRevision = events.isEmpty() ? revision : firstRevision;
     events.add(visible);
     eventBytes += visible.elementSize(watcher.recipient().withPrevKv());
     lastRevision = revision;
@@ -40,6 +43,10 @@ final class WatchEventBatch {
   /// Returns the serialized size of the events in a response.
   long eventBytes() {
     return eventBytes;
+  }
+
+  EventCursor.Extent extent() {
+    return new EventCursor.Extent(firstRevision, lastRevision, events.size(), eventBytes);
   }
 
   long lastRevision() {

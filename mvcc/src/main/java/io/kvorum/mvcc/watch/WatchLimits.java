@@ -69,7 +69,8 @@ public record WatchLimits(
   /// Per-event-loop limits for revisions that are too large to buffer ([LargeRevisionHandler]).
   ///
   /// @param bufferBytes the total size of the events that one sizing pass can buffer
-  /// @param chunkBytes the per-watcher buffer size, above which events are streamed in chunks
+  /// @param chunkBytes the per-watcher buffer size, above which events are sent from an
+  ///   [EventCursor]
   public record LargeRevision(long bufferBytes, long chunkBytes) {
     public LargeRevision {
       Invariant.check(

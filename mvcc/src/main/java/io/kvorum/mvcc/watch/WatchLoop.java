@@ -3,7 +3,9 @@ package io.kvorum.mvcc.watch;
 import io.kvorum.common.OwnerThread;
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;
+import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -30,6 +32,9 @@ final class WatchLoop {
   private final CatchUpScheduler catchUpScheduler;
   private final EagerProgress eagerProgress;
   private final Set<WatchStream> streams = new LinkedHashSet<>();
+
+  /// The number of open [EventCursor]s, by their first revision.
+  private final NavigableMap<Long, Integer> cursors = new TreeMap<>();
 
   private final OwnerThread owner = new OwnerThread("WatchLoop");
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
@@ -160,7 +165,8 @@ final class WatchLoop {
       notifySyncedWatchers();
       catchUpScheduler.run(limits.runBudget().maxSteps(), shares);
       shares.reset(); // for progress requests, which send events between runs
-      neededRevision = catchUpScheduler.neededRevision().orElse(syncedWatchers.position());
+      long needed = catchUpScheduler.neededRevision().orElse(syncedWatchers.position());
+      neededRevision = cursors.isEmpty() ? needed : Math.min(needed, cursors.firstKey());
       long nowNanos = nanoClock.getAsLong();
       eagerProgress.run(nowNanos);
       carriedOverNanos =
@@ -184,6 +190,26 @@ final class WatchLoop {
   /// Returns the first revision that the ring buffer should keep for this loop. Thread-safe.
   long neededRevision() {
     return neededRevision;
+  }
+
+  /// Has the ring buffer keep the revisions from this one on, as far as its size allows, until the
+  /// matching [#releaseInRing].
+  void keepInRing(long revision) {
+    cursors.merge(revision, 1, Integer::sum);
+  }
+
+  void releaseInRing(long revision) {
+    cursors.computeIfPresent(revision, (key, count) -> count == 1 ? null : count - 1);
+  }
+
+  /// Thread-safe.
+  WatchRing ring() {
+    return feed.ring();
+  }
+
+  /// Thread-safe.
+  HistorySource historySource() {
+    return history.source();
   }
 
   TenantShares shares() {

@@ -30,11 +30,11 @@ public sealed interface WatchMessage {
   record Events(Recipient recipient, long revision, List<EncodedEvent> events)
       implements WatchMessage {}
 
-  /// A watcher's events at one revision, which the sink reads in chunks as it sends them. Until it
-  /// closes the reader, the sink is not ready and queues other messages.
+  /// Like [Events], for a batch that the sink reads in chunks as it sends them. Until it closes the
+  /// cursor, the sink is not ready and queues other messages.
   ///
   /// @param revision the response header revision
-  record ChunkedEvents(Recipient recipient, long revision, ChunkedEventReader events)
+  record ChunkedEvents(Recipient recipient, long revision, EventCursor events)
       implements WatchMessage {}
 
   /// The target watcher and its delivery options.

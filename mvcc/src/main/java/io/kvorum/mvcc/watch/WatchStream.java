@@ -40,7 +40,6 @@ public final class WatchStream {
   private OptionalLong progressRequestedNanos = OptionalLong.empty();
   private long reportedRevision; // the last one that all watchers were told of
   private boolean closed;
-  private boolean reserved;
 
   /// A watcher's key range, and how many revisions it is behind the store.
   public record WatcherLag(KeyRange range, long revisions) {}
@@ -323,24 +322,7 @@ public final class WatchStream {
   }
 
   boolean isReady() {
-    return !closed && !reserved && sink.isReady();
-  }
-
-  /// Returns whether the sink can accept these events now. If so, they must be delivered next.
-  boolean tryAccept(WatchEventBatch batch) {
-    long bytes = batch.eventBytes();
-    boolean isAccepted =
-        isReady()
-            && sink.tryReserve(
-                new WatchSink.Batch(
-                    batch.events(),
-                    batch.watcher().recipient().withPrevKv(),
-                    batch.lastRevision(),
-                    bytes));
-    if (isAccepted) {
-      loop.shares().charge(owner.tenant(), bytes);
-    }
-    return isAccepted;
+    return !closed && sink.isReady();
   }
 
   WatchSink.Owner owner() {
@@ -355,33 +337,38 @@ public final class WatchStream {
     return !loop.shares().isExhausted(owner.tenant());
   }
 
-  /// Reserves the sink while a chunked delivery is being opened. See [WatchSink#tryReserveChunks].
-  Optional<Runnable> tryReserve(long heapBytes) {
-    Optional<Runnable> releaseChunks = sink.tryReserveChunks(heapBytes);
-    reserved = releaseChunks.isPresent();
-    return releaseChunks;
-  }
-
-  void release() {
-    reserved = false;
-    groups.onReady();
-  }
-
   StreamWatcherGroups groups() {
     return groups;
   }
 
+  /// Sends events. The stream must be ready.
   void deliver(WatchEventBatch batch, long headerRevision) {
     Watcher watcher = batch.watcher();
-    onEventsSent(watcher, batch.lastRevision(), batch.events().size());
-    sink.send(new WatchMessage.Events(watcher.recipient(), headerRevision, batch.events()));
+    loop.shares().charge(owner.tenant(), batch.eventBytes());
+    if (batch.eventBytes() <= sink.maxListBytes()) {
+      onEventsSent(watcher, batch.lastRevision(), batch.events().size());
+      sink.send(new WatchMessage.Events(watcher.recipient(), headerRevision, batch.events()));
+    } else {
+      deliver(watcher, watcher.recipient(), headerRevision, batch.extent(), batch.events());
+    }
   }
 
-  void deliver(Watcher watcher, ChunkedEventReader events) {
-    onEventsSent(watcher, events.revision(), events.count());
-    sink.send(
-        new WatchMessage.ChunkedEvents(
-            watcher.recipientAt(events.revision()), events.revision(), events));
+  /// Sends the events of a revision that is too large to buffer. The stream must be ready.
+  void deliver(SizingPass.Result.Streamed match) {
+    long revision = match.revision();
+    var extent = new EventCursor.Extent(revision, revision, match.eventCount(), match.bytes());
+    deliver(match.watcher(), match.watcher().recipientAt(revision), revision, extent, List.of());
+  }
+
+  private void deliver(
+      Watcher watcher,
+      WatchMessage.Recipient recipient,
+      long headerRevision,
+      EventCursor.Extent extent,
+      List<EncodedEvent> matched) {
+    onEventsSent(watcher, extent.lastRevision(), extent.count());
+    EventCursor events = new EventCursor(loop, watcher, recipient.withPrevKv(), extent, matched);
+    sink.send(new WatchMessage.ChunkedEvents(recipient, headerRevision, events));
   }
 
   private void onEventsSent(Watcher watcher, long lastRevision, long count) {

@@ -246,7 +246,7 @@ final class WatcherGroup {
     while (!pending.isEmpty()) {
       PendingBatch first = pending.element();
       boolean isMember = first.batch.watcher().group() == this;
-      if (isMember && !stream.tryAccept(first.batch)) {
+      if (isMember && !stream.isReady()) {
         return false;
       }
       pending.remove();

@@ -3,13 +3,17 @@ package io.kvorum.mvcc.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.mvcc.ChangeSet;
+import io.kvorum.mvcc.HistoryEvent;
+import io.kvorum.mvcc.HistoryEvent.PrevKvMode;
 import io.kvorum.mvcc.HistorySlice;
 import io.kvorum.mvcc.RangeSet;
-import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
+import io.kvorum.mvcc.Revision;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 /// Tests how history reads back off for a busy event loop. The clock advances 1 ms each time a
@@ -94,7 +98,13 @@ class AsyncHistoryReaderTest {
     }
 
     @Override
-    public OpenResult open(long revision, PrevKvMode prevKvMode) {
+    public long retainedRevision() {
+      return -1;
+    }
+
+    @Override
+    public OptionalLong forEachEvent(
+        Revision from, long last, PrevKvMode prevKvMode, Predicate<HistoryEvent> visitor) {
       throw new UnsupportedOperationException("no revision is large");
     }
   }

@@ -11,7 +11,6 @@ import io.kvorum.mvcc.watch.WatchMessage.Events;
 import io.kvorum.mvcc.watch.WatchMessage.StreamProgress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 
 /// Tests revisions that are too large to fit in memory (decision 9). Each event is about 200 bytes.
@@ -37,7 +36,7 @@ class LargeRevisionWatchTest {
     sink.setTenant(tenant);
     sinks.add(sink);
     WatchStream stream = member.hub.open(sink, member.loop);
-    sink.attach(stream);
+    sink.attach(stream, member.loop);
     return stream;
   }
 
@@ -95,24 +94,24 @@ class LargeRevisionWatchTest {
   }
 
   @Test
-  void manyAllKeysWatchers_largeRevision_onlyThoseWithMemoryOpenIt() {
-    Semaphore memory = new Semaphore(3);
-    for (int i = 0; i < 20; i++) {
-      stream(RecordingSink.UNBOUNDED).create(watchAllKeys());
-      sinks.getLast().limitChunks(memory, () -> sinks.forEach(RecordingSink::onMemoryReleased));
-    }
-    putAll();
+  void batchInTheRing_sentInChunksWhileWritesContinue_neverReadsTheHistory() {
+    WatchHubFixture roomy = WatchHubFixture.withDefaults();
+    RecordingSink sink = new RecordingSink(RecordingSink.UNBOUNDED);
+    TaskQueue client = new TaskQueue();
+    sink.setMaxListBytes(0);
+    WatchStream stream = roomy.hub.open(sink, roomy.loop);
+    sink.attach(stream, client);
+    stream.create(watchAllKeys());
+    roomy.publish(Op.put("k1", "v"), Op.put("other", "v"), Op.put("k2", "v"));
 
-    int maxOpen = 0;
-    while (TaskQueue.runRound(member.loop, member.workers)) {
-      maxOpen = Math.max(maxOpen, member.history.openCount());
+    for (int i = 0; i < 3; i++) {
+      roomy.settle();
+      roomy.publish(Op.put("other", "v".repeat(1 << 20)));
     }
+    TaskQueue.runAll(client);
 
-    assertThat(maxOpen).isEqualTo(3);
-    assertThat(memory.availablePermits()).isEqualTo(3);
-    assertThat(member.history.openCount()).isZero();
-    assertThat(sinks)
-        .allSatisfy(sink -> assertThat(events(sink).getFirst().events()).hasSize(KEYS));
+    assertThat(events(sink).getFirst().events()).hasSize(2);
+    assertThat(roomy.history.totalOpens()).isZero();
   }
 
   @Test
@@ -136,7 +135,7 @@ class LargeRevisionWatchTest {
     stream.create(watchAllKeys());
     putAll();
     member.settle();
-    assertThat(member.history.openCount()).isZero();
+    assertThat(member.history.totalOpens()).isZero();
     assertThat(member.hub.stats().slowWatchers()).isEqualTo(1);
 
     sinks.getFirst().allow(RecordingSink.UNBOUNDED);
@@ -182,7 +181,6 @@ class LargeRevisionWatchTest {
     assertThat(events(sinks.getFirst()))
         .singleElement()
         .satisfies(message -> assertThat(message.events()).hasSize(KEYS));
-    assertThat(member.history.openCount()).isZero();
   }
 
   @Test
@@ -208,13 +206,13 @@ class LargeRevisionWatchTest {
   }
 
   @Test
-  void watcherCanceledWhileItsEventsAreOpened_othersContinue() {
+  void watcherCanceledWhileItsEventsAreSized_othersContinue() {
     WatchStream stream = stream(RecordingSink.UNBOUNDED);
     stream.create(watchAllKeys());
     stream.create(watchAllKeys());
     sinks.getFirst().take();
     putAll();
-    while (member.history.totalOpens() < 2) {
+    while (member.history.totalOpens() == 0) {
       assertThat(TaskQueue.runRound(member.loop, member.workers)).isTrue();
     }
 
@@ -223,7 +221,6 @@ class LargeRevisionWatchTest {
 
     List<Events> messages = events(sinks.getFirst());
     assertThat(messages.stream().map(message -> message.recipient().watchId())).containsExactly(1L);
-    assertThat(member.history.openCount()).isZero();
   }
 
   @Test
@@ -239,21 +236,6 @@ class LargeRevisionWatchTest {
     stream.close();
     member.settle();
 
-    assertThat(member.history.openCount()).isZero();
     assertThat(member.hub.stats().streams()).isZero();
-  }
-
-  @Test
-  void memberStopsDuringSend_nothingLeaks() {
-    stream(RecordingSink.UNBOUNDED).create(watchAllKeys());
-    putAll();
-    while (!sinks.getFirst().isSending()) {
-      assertThat(TaskQueue.runRound(member.loop, member.workers)).isTrue();
-    }
-
-    member.hub.close();
-    member.settle();
-
-    assertThat(member.history.openCount()).isZero();
   }
 }

@@ -4,24 +4,26 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.assertj.core.api.Assertions;
 import org.jspecify.annotations.Nullable;
 
-/// A sink that stays ready for a given number of messages. Drains the events of a large revision
-/// and records them as one message.
+/// A sink that stays ready for a given number of messages. Reads chunked events in tasks of their
+/// own, and records them as one message.
 final class RecordingSink implements WatchSink {
   static final int UNBOUNDED = Integer.MAX_VALUE;
+
+  private static final int CHUNK_BYTES = 500;
 
   private final List<WatchMessage> messages = new ArrayList<>();
   private final ArrayDeque<WatchMessage> deferred = new ArrayDeque<>();
   private Consumer<WatchMessage> observer = _ -> {};
   private Runnable onReadyCallback = () -> {};
   private String tenant = "";
-  private Semaphore chunkMemory = new Semaphore(Integer.MAX_VALUE);
-  private Runnable onChunksReleased = () -> {};
-  private boolean isWaitingForMemory;
+  private Executor loop = Runnable::run;
+  private long maxListBytes = Long.MAX_VALUE;
+  private boolean isInterrupted;
   private int capacity;
   private int maxChunkEvents;
   private WatchMessage.@Nullable ChunkedEvents sending; // null when idle
@@ -44,36 +46,24 @@ final class RecordingSink implements WatchSink {
     observer = next;
   }
 
-  /// Makes this sink call [WatchStream#onReady()] after sending a large revision.
-  void attach(WatchStream stream) {
+  /// Makes this sink call [WatchStream#onReady()] after sending chunked events.
+  void attach(WatchStream stream, Executor streamLoop) {
+    loop = streamLoop;
     onReadyCallback = stream::onReady;
   }
 
   @Override
   public boolean isReady() {
-    return sending == null && capacity > 0 && !isWaitingForMemory;
+    return sending == null && capacity > 0;
   }
 
-  /// Makes each large revision take one of `permits`.
-  void limitChunks(Semaphore permits, Runnable onReleased) {
-    chunkMemory = permits;
-    onChunksReleased = onReleased;
+  void setMaxListBytes(long bytes) {
+    maxListBytes = bytes;
   }
 
   @Override
-  public Optional<Runnable> tryReserveChunks(long heapBytes) {
-    isWaitingForMemory = !chunkMemory.tryAcquire();
-    return isWaitingForMemory
-        ? Optional.empty()
-        : Optional.of(() -> {
-          chunkMemory.release();
-          onChunksReleased.run();
-        });
-  }
-
-  void onMemoryReleased() {
-    isWaitingForMemory = false;
-    onReadyCallback.run();
+  public long maxListBytes() {
+    return maxListBytes;
   }
 
   /// Accepts `more` messages from now on. The caller must notify the stream.
@@ -88,7 +78,7 @@ final class RecordingSink implements WatchSink {
     } else if (message instanceof WatchMessage.ChunkedEvents chunked) {
       sending = chunked;
       sent = new ArrayList<>();
-      chunked.events().next(events -> read(chunked, events));
+      loop.execute(() -> read(chunked));
     } else {
       if (message instanceof WatchMessage.Events || message instanceof WatchMessage.Progress) {
         Assertions.assertThat(capacity).as("capacity for %s", message).isPositive();
@@ -97,12 +87,26 @@ final class RecordingSink implements WatchSink {
     }
   }
 
-  private void read(WatchMessage.ChunkedEvents chunked, List<EncodedEvent> events) {
-    Assertions.assertThat(events).isNotEmpty();
+  /// Takes only half of each peek, as a sink does that has no room for the rest.
+  private void read(WatchMessage.ChunkedEvents chunked) {
+    if (sending == null) {
+      return;
+    }
+    EventCursor cursor = chunked.events();
+    Optional<List<EncodedEvent>> peeked =
+        cursor.isInMemory()
+            ? Optional.of(cursor.peekInMemory(CHUNK_BYTES))
+            : cursor.peekInHistory(CHUNK_BYTES);
+    if (peeked.isEmpty()) {
+      isInterrupted = true;
+      return;
+    }
+    List<EncodedEvent> events = peeked.get();
     maxChunkEvents = Math.max(maxChunkEvents, events.size());
-    sent.addAll(events);
-    if (sent.size() < chunked.events().count()) {
-      chunked.events().next(more -> read(chunked, more));
+    sent.addAll(events.subList(0, Math.ceilDiv(events.size(), 2)));
+    cursor.advance(Math.ceilDiv(events.size(), 2));
+    if (sent.size() < cursor.count()) {
+      loop.execute(() -> read(chunked));
       return;
     }
     boolean withPrevKv = chunked.recipient().withPrevKv();
@@ -137,7 +141,13 @@ final class RecordingSink implements WatchSink {
   void abandon() {
     if (sending != null) {
       sending.events().close();
+      sending = null;
     }
+  }
+
+  /// Whether the history has lost the events that the sink was reading, which ends a call.
+  boolean isInterrupted() {
+    return isInterrupted;
   }
 
   /// Returns the size of the largest chunk of a large revision, in events.

@@ -3,16 +3,19 @@ package io.kvorum.mvcc.watch;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.ChangeSet;
+import io.kvorum.mvcc.HistoryEvent;
+import io.kvorum.mvcc.HistoryEvent.PrevKvMode;
 import io.kvorum.mvcc.HistorySlice;
 import io.kvorum.mvcc.RangeSet;
-import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
+import io.kvorum.mvcc.Revision;
 import io.kvorum.mvcc.StoredKeyValue;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /// A reference history that keeps every revision in a list.
 final class SimulatedHistory implements HistorySource {
@@ -23,7 +26,6 @@ final class SimulatedHistory implements HistorySource {
   private int readCount;
   private int eventCount;
   private int totalOpens;
-  private int openCount;
 
   SimulatedHistory() {
     this(Integer.MAX_VALUE);
@@ -140,26 +142,33 @@ final class SimulatedHistory implements HistorySource {
   }
 
   @Override
-  public OpenResult open(long revision, PrevKvMode prevKvMode) {
-    if (revision < compacted) {
-      return new OpenResult.Compacted(compacted);
+  public OptionalLong forEachEvent(
+      Revision from, long last, PrevKvMode prevKvMode, Predicate<HistoryEvent> visitor) {
+    if (from.main() < compacted) {
+      return OptionalLong.of(compacted);
     }
     totalOpens++;
-    openCount++;
-    Iterator<Change> changes = at(revision).changes().iterator();
-    return new OpenResult.Changes(
-        () -> changes.hasNext() ? Optional.of(changes.next()) : Optional.empty(),
-        () -> openCount--,
-        revision == compacted);
+    int sub = from.sub();
+    for (long main = from.main(); main <= last; main++, sub = 0) {
+      for (List<Change> changes = at(main).changes(); sub < changes.size(); sub++) {
+        Change change = changes.get(sub);
+        if (!visitor.test(
+            new HistoryEvent(
+                new Revision(main, sub), change.keyValue().key(), change.kind(), () -> change))) {
+          return OptionalLong.empty();
+        }
+      }
+    }
+    return OptionalLong.empty();
   }
 
-  /// How often a large revision was opened.
+  @Override
+  public long retainedRevision() {
+    return compacted;
+  }
+
+  /// How often events were read from a position.
   int totalOpens() {
     return totalOpens;
-  }
-
-  /// The number of large revisions that are open now.
-  int openCount() {
-    return openCount;
   }
 }

@@ -5,18 +5,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.Change;
 import io.kvorum.mvcc.ChangeSet;
+import io.kvorum.mvcc.HistoryEvent;
+import io.kvorum.mvcc.HistoryEvent.PrevKvMode;
 import io.kvorum.mvcc.HistorySlice;
 import io.kvorum.mvcc.RangeSet;
-import io.kvorum.mvcc.RevisionCursor.PrevKvMode;
+import io.kvorum.mvcc.Revision;
 import io.kvorum.mvcc.StoredKeyValue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 
 /// Tests the hub with real threads: a non-blocking applier, two event loops and two workers. The
@@ -60,7 +64,13 @@ class WatchHubConcurrencyTest {
     }
 
     @Override
-    public OpenResult open(long revision, PrevKvMode prevKvMode) {
+    public long retainedRevision() {
+      return -1;
+    }
+
+    @Override
+    public OptionalLong forEachEvent(
+        Revision from, long last, PrevKvMode prevKvMode, Predicate<HistoryEvent> visitor) {
       throw new UnsupportedOperationException("no revision is large");
     }
   }

@@ -134,6 +134,13 @@ final class WatchSimulation {
     }
   }
 
+  /// A call ends if the history loses the events that it is sending.
+  private void closeInterrupted() {
+    List<Client> interrupted = clients.stream().filter(it -> it.sink.isInterrupted()).toList();
+    interrupted.forEach(Client::close);
+    clients.removeAll(interrupted);
+  }
+
   private void client(Consumer<Client> action) {
     if (!clients.isEmpty()) {
       action.accept(clients.get(random.nextInt(clients.size())));
@@ -152,6 +159,8 @@ final class WatchSimulation {
       client.stream.onReady();
     }
     TaskQueue.runAll(loops.get(0), loops.get(1), workers);
+    closeInterrupted();
+    TaskQueue.runAll(loops.get(0), loops.get(1), workers);
     for (Client client : clients) {
       client.assertComplete();
       client.assertStreamProgress();
@@ -162,7 +171,6 @@ final class WatchSimulation {
     assertThat(hub.stats().watchers())
         .isEqualTo(clients.stream().mapToLong(c -> c.watchers.size() + c.terminated.size()).sum());
     assertThat(hub.pendingBytes()).isZero();
-    assertThat(history.openCount()).isZero();
     clients.forEach(Client::close);
     assertThat(hub.stats().streams()).isZero();
     assertThat(hub.stats().watchers()).isZero();
@@ -182,7 +190,8 @@ final class WatchSimulation {
       sink.setTenant("tenant" + random.nextInt(2));
       sink.observe(this::receive);
       stream = hub.open(sink, loop);
-      sink.attach(stream);
+      sink.attach(stream, loop);
+      sink.setMaxListBytes(pick(0, 40, Integer.MAX_VALUE));
     }
 
     private CreateWatchRequest randomCreate() {

@@ -6,8 +6,8 @@ import io.kvorum.common.Invariant;
 import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.replica.kv.RangeConverter;
+import io.kvorum.server.response.Encoder;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,9 +17,6 @@ import org.jspecify.annotations.Nullable;
 /// one, which starts at the same key again and skips the bytes that were already written. Not
 /// thread-safe.
 final class ScannedSegment implements Segment {
-  /// Larger values bypass the encoder's buffer.
-  private static final int BUFFER_BYTES = 256;
-
   private final long sizeBytes;
   private final int fieldNumber;
   private final RangeRows rows;
@@ -66,11 +63,8 @@ final class ScannedSegment implements Segment {
         if (from <= position && end <= to) {
           out.writeMessage(fieldNumber, kv);
         } else if (position < to) {
-          CodedOutputStream part =
-              CodedOutputStream.newInstance(
-                  new Slice(out, from - position, to - position), BUFFER_BYTES);
-          part.writeMessage(fieldNumber, kv);
-          part.flush();
+          Encoder whole = all -> all.writeMessage(fieldNumber, kv);
+          whole.slice(from - position, to - position).writeTo(out);
         }
         if (end > to) {
           key = stored.key();
@@ -79,33 +73,6 @@ final class ScannedSegment implements Segment {
         position = end;
         index++;
       }
-    }
-  }
-
-  /// Passes on only those of the bytes written to it that are in `[from, to)`.
-  private static final class Slice extends OutputStream {
-    private final CodedOutputStream out;
-    private final long from;
-    private final long to;
-    private long position;
-
-    Slice(CodedOutputStream out, long from, long to) {
-      this.out = out;
-      this.from = from;
-      this.to = to;
-    }
-
-    @Override
-    public void write(int b) throws IOException {
-      write(new byte[] {(byte) b}, 0, 1);
-    }
-
-    @Override
-    public void write(byte[] bytes, int offset, int length) throws IOException {
-      int start = Math.clamp(from - position, 0, length);
-      int end = Math.clamp(to - position, start, length);
-      out.writeRawBytes(bytes, offset + start, end - start);
-      position += length;
     }
   }
 }

@@ -1,9 +1,9 @@
 package io.kvorum.server.service.watch;
 
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.watch.CreateWatchRequest;
 import io.kvorum.mvcc.watch.WatchMessage;
@@ -17,10 +17,9 @@ import io.kvorum.replica.kv.WatchRequests;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.admission.ConnectionAccount;
 import io.kvorum.server.admission.Refusals;
-import io.kvorum.server.admission.Reservation;
-import io.kvorum.server.admission.SnapshotPins;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.StreamAuthorizer;
+import io.kvorum.server.response.Piece;
 import io.kvorum.server.response.ResponseSender;
 import io.kvorum.server.response.ResponseSource;
 import io.kvorum.server.transport.net.CallStream;
@@ -54,20 +53,18 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
   private final boolean isGoClient;
   private final WatchService service;
   private final StreamAuthorizer authorizer;
+  private final Context context = Context.current();
   private final CallAccount account = CallAccount.current();
   private final Executor loop;
   private final WatchStream stream;
   private final ProgressNotifyScheduler.Ticker ticker;
   private final CallStream transport = CallStream.ofCurrentCall();
   private final ResponseSender sender;
-  private final WatchMemory memory;
   private final Set<Long> revokedWatchers = new TreeSet<>(); // watchers that have missed an event
-  private SharedEvents.@Nullable Reader nextEvents; // set between tryReserve and send, if shared
   private @Nullable AuthState lastCheckedAuthState; // null until the first reauthorization
   private long chargedBytes;
   private long requestCount;
   private boolean readWhenReady;
-  private int largeRevisions; // whose readers are open
   private boolean isEnding; // once the responses so far have been sent
   private boolean closed;
 
@@ -91,7 +88,6 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
               close();
             },
             this::resume);
-    this.memory = new WatchMemory(transport, this::resume);
     this.stream = service.hub.open(this, loop);
     this.ticker = service.progressScheduler.start(loop, stream::tick);
     chargeWatchers();
@@ -241,7 +237,6 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
       closed = true;
       service.onCallClosed(this);
       ticker.stop();
-      memory.release();
       sender.close();
       stream.close();
     }
@@ -249,48 +244,12 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
 
   @Override
   public boolean isReady() {
-    return sender.isReady() && largeRevisions == 0 && !memory.isWaiting();
-  }
-
-  /// Large events are sent from a copy that all their watchers share.
-  @Override
-  public boolean tryReserve(Batch batch) {
-    if (batch.bytes() < ResponseSender.READY_BYTES) {
-      return memory.canSendSmall(batch.bytes());
-    }
-    nextEvents =
-        service
-            .sharedEvents
-            .tryJoin(batch, account, transport::preempt)
-            .or(() -> memory.tryTake(batch.bytes()).flatMap(granted -> share(batch, granted)))
-            .orElse(null);
-    if (nextEvents != null) {
-      memory.release(); // another call can have made the copy while this one was waiting
-    }
-    return nextEvents != null;
-  }
-
-  private Optional<SharedEvents.Reader> share(Batch batch, Reservation granted) {
-    try {
-      return Optional.of(service.sharedEvents.create(batch, granted, account, transport::preempt));
-    } catch (StatusRuntimeException e) {
-      granted.release();
-      loop.execute(() -> end(e.getStatus()));
-      return Optional.empty();
-    }
+    return sender.isReady();
   }
 
   @Override
-  public Optional<Runnable> tryReserveChunks(long heapBytes) {
-    return memory
-        .tryTake(heapBytes)
-        .map(granted -> {
-          SnapshotPins.Pin pin = service.snapshotPins.add(account, transport::preempt);
-          return () -> {
-            pin.release();
-            granted.release();
-          };
-        });
+  public long maxListBytes() {
+    return Piece.MIN_BYTES;
   }
 
   @Override
@@ -305,21 +264,9 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
 
   private ResponseSource toSource(WatchMessage message) {
     if (message instanceof WatchMessage.ChunkedEvents chunked) {
-      largeRevisions++;
-      return new LargeRevisionSource(
-          chunked,
-          service.encoder,
-          () -> {
-            largeRevisions--;
-            loop.execute(this::resume);
-          });
+      return new EventSource(chunked, service.encoder, context, service.historyPool);
     }
     List<WatchFrame> frames = service.encoder.frames(message);
-    if (nextEvents != null) {
-      ResponseSource shared = new SharedEventSource(frames, nextEvents);
-      nextEvents = null;
-      return shared;
-    }
     return piece -> {
       frames.forEach(frame -> frame.addTo(piece));
       return ResponseSource.LAST;

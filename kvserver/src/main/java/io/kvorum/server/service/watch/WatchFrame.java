@@ -6,7 +6,6 @@ import io.kvorum.mvcc.watch.EncodedEvent;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.response.Piece;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.List;
 
 /// A `WatchResponse` in two parts. The encoded events are shared with every other response that
@@ -37,7 +36,7 @@ record WatchFrame(ByteString head, List<EncodedEvent> events, boolean withPrevKv
         length,
         out -> {
           out.writeRawBytes(head);
-          writeEvents(out);
+          writeEvents(events, withPrevKv, out);
         });
   }
 
@@ -54,20 +53,8 @@ record WatchFrame(ByteString head, List<EncodedEvent> events, boolean withPrevKv
     piece.beginMessage((int) length, keyValues, head.size(), out -> out.writeRawBytes(head));
   }
 
-  /// Returns the events in wire format.
-  byte[] encodeEvents() {
-    byte[] bytes = new byte[eventBytes()];
-    CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-    try {
-      writeEvents(out);
-    } catch (IOException e) {
-      throw new UncheckedIOException("unexpected I/O error writing to a byte array", e);
-    }
-    out.checkNoSpaceLeft();
-    return bytes;
-  }
-
-  void writeEvents(CodedOutputStream out) throws IOException {
+  static void writeEvents(List<EncodedEvent> events, boolean withPrevKv, CodedOutputStream out)
+      throws IOException {
     for (EncodedEvent event : events) {
       out.writeUInt32NoTag(EVENT_TAG);
       out.writeUInt32NoTag(event.size(withPrevKv));

@@ -27,6 +27,10 @@ final class WatchResponseEncoder {
     this.fragmentBytes = fragmentBytes;
   }
 
+  int fragmentBytes() {
+    return fragmentBytes;
+  }
+
   /// Returns the responses for one message, which must be sent back to back. For
   /// [WatchMessage.ChunkedEvents], returns the response without its events; see also [#fragments].
   List<WatchFrame> frames(WatchMessage message) {
@@ -66,7 +70,7 @@ final class WatchResponseEncoder {
     };
   }
 
-  /// Returns the fragments for the next events of a large revision.
+  /// Returns the fragments for the next events of a large batch.
   List<WatchFrame> fragments(
       WatchMessage.ChunkedEvents message, List<EncodedEvent> events, Position position) {
     return encodeFragments(message.recipient(), headers.at(message.revision()), events, position);

@@ -16,7 +16,6 @@ import io.kvorum.proto.etcd.WatchRequest;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.replica.auth.AuthState;
 import io.kvorum.server.admission.ConnectionAccount;
-import io.kvorum.server.admission.SnapshotPins;
 import io.kvorum.server.config.MemberConfig;
 import io.kvorum.server.pipeline.AccessControl;
 import io.kvorum.server.pipeline.ResponseHeaders;
@@ -29,6 +28,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 
 /// Implements etcd's Watch API (spec/api.md §3.3). The [WatchHub] serves each call on its
@@ -39,8 +39,7 @@ public final class WatchService implements BindableService {
   final WatchHub hub;
   final WatchResponseEncoder encoder;
   final ProgressNotifyScheduler progressScheduler;
-  final SnapshotPins snapshotPins;
-  final SharedEvents sharedEvents = new SharedEvents();
+  final Executor historyPool;
   final AccessControl access;
   private final EventLoops loops;
   private final Set<WatchCall> openCalls = ConcurrentHashMap.newKeySet();
@@ -49,7 +48,8 @@ public final class WatchService implements BindableService {
   /// Options for sending responses.
   ///
   /// @param fragmentBytes see [WatchResponseEncoder]
-  record SendOptions(int fragmentBytes, SnapshotPins snapshotPins) {}
+  /// @param historyPool reads the events of a large response again
+  record SendOptions(int fragmentBytes, Executor historyPool) {}
 
   /// Creates the service.
   ///
@@ -63,7 +63,8 @@ public final class WatchService implements BindableService {
         context.loops(),
         new ProgressNotifyScheduler(
             timer, jitter::nextDouble, config.get(WATCH_PROGRESS_NOTIFY_INTERVAL)),
-        new SendOptions(config.requestSizes().watchFragmentBytes(), context.snapshotPins()),
+        new SendOptions(
+            config.requestSizes().watchFragmentBytes(), context.pools().streamedReads()),
         context.access());
   }
 
@@ -78,7 +79,7 @@ public final class WatchService implements BindableService {
     this.encoder = new WatchResponseEncoder(headers, sendOptions.fragmentBytes());
     this.loops = loops;
     this.progressScheduler = progressScheduler;
-    this.snapshotPins = sendOptions.snapshotPins();
+    this.historyPool = sendOptions.historyPool();
     this.access = access;
   }
 

@@ -1,7 +1,7 @@
 /// Implements the Watch service. [WatchService] creates a [WatchCall] per call, which connects the
 /// client to a stream of the store's `WatchHub`. [WatchResponseEncoder] encodes responses, which
-/// all leave through the call's `ResponseSender`. The watchers of the same large events share one
-/// copy in [SharedEvents], and [LargeRevisionSource] reads those of a huge revision in chunks.
+/// all leave through the call's `ResponseSender`. [EventSource] sends large batches of events piece
+/// by piece, from a position.
 ///
 /// An event passes through `WatchHub` → `WatchLoop` → `SyncedWatchers` → `WatchStream` →
 /// [WatchCall]. If a watcher falls behind, `PendingEventLimiter` drops its events, and

@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.kvorum.mvcc.KeyRange;
+import io.kvorum.mvcc.WriteTxn;
 import io.kvorum.proto.etcd.WatchCreateRequest;
 import io.kvorum.proto.etcd.WatchResponse;
 import io.kvorum.proto.mvcc.Event;
@@ -147,6 +148,7 @@ class LargeRevisionStreamingIT {
 
   @Test
   void largeRevisionBeingSent_historyCompacted_isFullyDelivered() throws Exception {
+    member.keepUndoWindow(true);
     WatchTestClient client = openWatch(range("k", "l").setPrevKv(true), 1);
     long revision = deleteAll();
     member.awaitSentEvents(KEYS);
@@ -160,23 +162,44 @@ class LargeRevisionStreamingIT {
   }
 
   @Test
-  void slowConsumer_snapshotIsPreempted_endsWithARetryableStatusAndCanResume() throws Exception {
-    WatchTestClient stalled = openWatch(range("k", "l").setPrevKv(true), 1);
+  void upToDateWatchers_largeDeleteIsCompactedAtOnce_noneIsCanceled() throws Exception {
+    member.keepUndoWindow(true);
+    WatchTestClient deleted = openWatch(range("k", "l").setPrevKv(true), UNBOUNDED);
     WatchTestClient other = openWatch(key("other"), UNBOUNDED);
 
-    long revision = deleteAll();
-    member.awaitSentEvents(KEYS);
-    member.put("other", "");
-    assertThat(other.next().getEventsCount()).isEqualTo(1);
-    member.put("other", "replaced");
-    member.preemptSnapshots();
-    member.awaitNoOpenReads();
+    member.apply(batch -> {
+      WriteTxn delete = batch.beginWrite();
+      delete.deleteRange(KeyRange.of(bytes("k"), bytes("l")));
+      delete.end();
+      WriteTxn put = batch.beginWrite();
+      put.put(bytes("other"), bytes("v"), 0);
+      batch.compact(put.end());
+    });
+
+    assertAllDeleted(deleted.next().getEventsList(), 3, true);
+    assertThat(other.next().getEventsCount()).isOne();
+    WatchTestClient late = openWatch(key("other").setStartRevision(3), UNBOUNDED);
+    assertThat(late.next().getCompactRevision()).isEqualTo(4);
+  }
+
+  @Test
+  void slowConsumer_previousValuesAreDropped_endsWithARetryableStatusAndCanResume()
+      throws Exception {
+    for (int key = 0; key < 30; key++) {
+      member.put("large" + key, "v".repeat(1 << 20));
+    }
+    WatchCreateRequest.Builder large = range("large", "largf").setPrevKv(true);
+    WatchTestClient stalled = openWatch(large, 1);
+    long revision =
+        member.write(txn -> txn.deleteRange(KeyRange.of(bytes("large"), bytes("largf"))));
+    member.awaitSentEvents(30);
+
+    member.compact(revision);
     stalled.request(UNBOUNDED);
 
     assertThat(stalled.awaitClose().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-    WatchTestClient resumed =
-        openWatch(range("k", "l").setPrevKv(true).setStartRevision(revision), UNBOUNDED);
-    assertAllDeleted(resumed.next().getEventsList(), revision, true);
+    WatchTestClient resumed = openWatch(large.setStartRevision(revision), UNBOUNDED);
+    assertThat(resumed.next().getEventsList()).hasSize(30).noneMatch(Event::hasPrevKv);
   }
 
   @Test

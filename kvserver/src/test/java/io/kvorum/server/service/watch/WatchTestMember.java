@@ -17,7 +17,7 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.auth.SimpleTokenProvider;
 import io.kvorum.replica.limits.RequestSizes;
 import io.kvorum.replica.membership.ListenUrl;
-import io.kvorum.server.admission.SnapshotPins;
+import io.kvorum.server.admission.MemoryLedger;
 import io.kvorum.server.pipeline.AccessControl;
 import io.kvorum.server.pipeline.FixedServingState;
 import io.kvorum.server.pipeline.ReadIndexBarrier;
@@ -68,7 +68,6 @@ final class WatchTestMember implements AutoCloseable {
   private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
   private final MvccStore store;
   private final WatchHub hub;
-  private final SnapshotPins snapshotPins;
   private final ClientPort port;
 
   WatchTestMember(Path directory, Duration progressInterval) throws IOException {
@@ -78,9 +77,11 @@ final class WatchTestMember implements AutoCloseable {
   /// @param nanoClock the clock of the watches
   WatchTestMember(Path directory, Duration progressInterval, LongSupplier nanoClock)
       throws IOException {
-    store = MvccStore.open(directory, StoreOptions.defaults().withNativeBudgetBytes(16L << 20));
+    store =
+        MvccStore.open(
+            directory, StoreOptions.defaults().withNativeBudgetBytes(16L << 20).withUndoWindow());
+    keepUndoWindow(false);
     hub = new WatchHub(store, WatchLimits.DEFAULT, workers, nanoClock);
-    snapshotPins = new SnapshotPins(store::replacedBytes, 0);
     WatchService service =
         new WatchService(
             hub,
@@ -88,7 +89,7 @@ final class WatchTestMember implements AutoCloseable {
             loops,
             new ProgressNotifyScheduler(timer, () -> 0.5, progressInterval),
             new WatchService.SendOptions(
-                new RequestSizes(MAX_REQUEST_BYTES).watchFragmentBytes(), snapshotPins),
+                new RequestSizes(MAX_REQUEST_BYTES).watchFragmentBytes(), workers),
             new AccessControl(
                 store,
                 new SimpleTokenProvider(TIMEOUT, System::nanoTime),
@@ -140,9 +141,13 @@ final class WatchTestMember implements AutoCloseable {
     }
   }
 
-  /// Ends the streams that hold a snapshot from before the latest overwrite.
-  void preemptSnapshots() {
-    snapshotPins.tick();
+  /// Sets whether later compactions leave all of their history in the undo window, or none.
+  void keepUndoWindow(boolean keeps) {
+    store.undoWindow().trim(keeps ? -1 : Long.MAX_VALUE, -1);
+  }
+
+  MemoryLedger ledger() {
+    return port.ledger();
   }
 
   WatchHub hub() {
