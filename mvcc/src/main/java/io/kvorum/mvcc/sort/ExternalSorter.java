@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Rows are collected in one buffer, while a `sort` thread sorts the other and spills it to a file
 /// as a run. The runs are then combined in a k-way merge, each through a small buffer. The merge
-/// holds the next key of every run, so keys must be short. Rows have the same layout in memory and
-/// on disk:
+/// holds the start of the next key of every run, and compares the rest of long keys in the file.
+/// Rows have the same layout in memory and on disk:
 ///
 /// ```
 /// key size 4 B | payload size 4 B | key | payload
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Not thread-safe. After a failure, it can only be closed.
 public final class ExternalSorter implements Closeable {
-  /// The longest key that a row can have.
+  /// The longest key that the merge holds whole.
   public static final int MAX_KEY_BYTES = 1 << 10;
 
   /// 8 MiB, or less on a small heap.
@@ -58,6 +58,7 @@ public final class ExternalSorter implements Closeable {
   private RowBuffer spilling = new RowBuffer(); // belongs to the `sort` thread during `spill`
   private CompletableFuture<Void> spill = CompletableFuture.completedFuture(null);
   private long fileBytes;
+  private int direction = 1; // the sign of a comparison
   private byte @Nullable [] sharedPrefix; // of all keys so far
 
   /// Receives the size of each run before it is written, and can throw to abort the sort.
@@ -90,11 +91,14 @@ public final class ExternalSorter implements Closeable {
     this.out = new BufferedOutputStream(output.apply(file), MAX_IO_BYTES);
   }
 
+  /// Sorts the largest key first. Equal keys still stay in the order in which they were added. Must
+  /// be called before any row is added.
+  public void reverseOrder() {
+    direction = -1;
+  }
+
   /// Adds a row whose payload is the concatenation of `parts`.
   public void add(byte[] key, byte[]... parts) throws IOException {
-    if (key.length > MAX_KEY_BYTES) {
-      throw new IllegalArgumentException("a key of " + key.length + " bytes is too long to sort");
-    }
     int payloadBytes = 0;
     for (byte[] part : parts) {
       payloadBytes += part.length;
@@ -109,7 +113,7 @@ public final class ExternalSorter implements Closeable {
     filling.add(key, payloadBytes, parts);
     int mismatch = sharedPrefix == null ? key.length : Arrays.mismatch(sharedPrefix, key);
     if (sharedPrefix == null || (mismatch >= 0 && mismatch < sharedPrefix.length)) {
-      sharedPrefix = Arrays.copyOf(key, mismatch);
+      sharedPrefix = Arrays.copyOf(key, Math.min(mismatch, MAX_KEY_BYTES - Long.BYTES));
     }
   }
 
@@ -141,7 +145,7 @@ public final class ExternalSorter implements Closeable {
     int sharedBytes = sharedBytes();
     spill =
         CompletableFuture.runAsync(
-            () -> full.drainTo(out, sharedBytes), Threads.threadPerTask("sort"));
+            () -> full.drainTo(out, sharedBytes, direction), Threads.threadPerTask("sort"));
   }
 
   private void awaitSpill() throws IOException {
@@ -187,12 +191,12 @@ public final class ExternalSorter implements Closeable {
     }
 
     @SuppressWarnings("ByteBufferBackingArray") // `rows` is array-backed with offset 0
-    void drainTo(OutputStream out, int sharedBytes) {
+    void drainTo(OutputStream out, int sharedBytes, int direction) {
       byte[] bytes = rows.array();
       for (Location row : index) {
         row.abbreviatedKey = abbreviate(bytes, row.start + HEADER_BYTES + sharedBytes, row.keyEnd);
       }
-      index.sort((a, b) -> compareKeys(bytes, a, b));
+      index.sort((a, b) -> direction * compareKeys(bytes, a, b));
       try {
         for (Location row : index) {
           out.write(bytes, row.start, row.end - row.start);
@@ -229,22 +233,30 @@ public final class ExternalSorter implements Closeable {
     private Merge() throws IOException {
       int ioBytes =
           Math.clamp(2L * bufferBytes / Math.max(1, runs.size()), MIN_IO_BYTES, MAX_IO_BYTES);
-      for (Run run : runs) {
-        readers.add(new RunReader(run, ByteBuffer.allocate(ioBytes)));
+      try {
+        for (Run run : runs) {
+          readers.add(new RunReader(run, ByteBuffer.allocate(ioBytes)));
+        }
+      } catch (UncheckedIOException e) {
+        throw e.getCause();
       }
     }
 
     /// Returns the next row, or `null` at the end.
     public @Nullable Row next() throws IOException {
-      RunReader reader = readers.poll();
-      if (reader == null) {
-        return null;
+      try {
+        RunReader reader = readers.poll();
+        if (reader == null) {
+          return null;
+        }
+        Row row = reader.next();
+        if (reader.remaining > 0) {
+          readers.add(reader);
+        }
+        return row;
+      } catch (UncheckedIOException e) {
+        throw e.getCause();
       }
-      Row row = reader.next();
-      if (reader.remaining > 0) {
-        readers.add(reader);
-      }
-      return row;
     }
   }
 
@@ -255,7 +267,8 @@ public final class ExternalSorter implements Closeable {
     private final ByteBuffer buffer;
     private long position; // file offset of the first unbuffered byte
     private int remaining;
-    private byte[] nextKey = {};
+    private byte[] nextKey = {}; // at most MAX_KEY_BYTES of it
+    private int unreadKeyBytes;
     private long abbreviatedKey;
     private int nextPayloadSize;
 
@@ -268,11 +281,27 @@ public final class ExternalSorter implements Closeable {
     }
 
     int orderAgainst(RunReader other) {
-      if (abbreviatedKey != other.abbreviatedKey) {
-        return Long.compareUnsigned(abbreviatedKey, other.abbreviatedKey);
+      int order =
+          abbreviatedKey != other.abbreviatedKey
+              ? Long.compareUnsigned(abbreviatedKey, other.abbreviatedKey)
+              : Arrays.compareUnsigned(nextKey, other.nextKey);
+      if (order == 0 && unreadKeyBytes + other.unreadKeyBytes > 0) {
+        order = Arrays.compareUnsigned(peekRestOfKey(), other.peekRestOfKey());
       }
-      int order = Arrays.compareUnsigned(nextKey, other.nextKey);
-      return order != 0 ? order : Long.compare(runOffset, other.runOffset);
+      return order != 0 ? direction * order : Long.compare(runOffset, other.runOffset);
+    }
+
+    private byte[] peekRestOfKey() {
+      byte[] rest = new byte[unreadKeyBytes];
+      ByteBuffer target = ByteBuffer.wrap(rest);
+      try {
+        while (target.hasRemaining()) {
+          readAt(position - buffer.remaining() + target.position(), target);
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      return rest;
     }
 
     private void readKey() throws IOException {
@@ -281,12 +310,17 @@ public final class ExternalSorter implements Closeable {
       }
       int keySize = buffer.getInt();
       nextPayloadSize = buffer.getInt();
-      nextKey = read(keySize);
-      abbreviatedKey = abbreviate(nextKey, sharedBytes(), keySize);
+      nextKey = readInto(new byte[Math.min(keySize, MAX_KEY_BYTES)], 0);
+      unreadKeyBytes = keySize - nextKey.length;
+      abbreviatedKey = abbreviate(nextKey, sharedBytes(), nextKey.length);
     }
 
     Row next() throws IOException {
-      Row row = new Row(nextKey, read(nextPayloadSize));
+      byte[] key =
+          unreadKeyBytes == 0
+              ? nextKey
+              : readInto(Arrays.copyOf(nextKey, nextKey.length + unreadKeyBytes), nextKey.length);
+      Row row = new Row(key, readInto(new byte[nextPayloadSize], 0));
       remaining--;
       if (remaining > 0) {
         readKey();
@@ -294,13 +328,12 @@ public final class ExternalSorter implements Closeable {
       return row;
     }
 
-    private byte[] read(int size) throws IOException {
-      byte[] target = new byte[size];
-      for (int offset = 0; offset < size; ) {
+    private byte[] readInto(byte[] target, int from) throws IOException {
+      for (int offset = from; offset < target.length; ) {
         if (!buffer.hasRemaining()) {
           refill();
         }
-        int bytes = Math.min(buffer.remaining(), size - offset);
+        int bytes = Math.min(buffer.remaining(), target.length - offset);
         buffer.get(target, offset, bytes);
         offset += bytes;
       }
@@ -308,12 +341,16 @@ public final class ExternalSorter implements Closeable {
     }
 
     private void refill() throws IOException {
-      int bytes = file.read(buffer.compact(), position);
-      if (bytes < 0) {
+      int kept = buffer.compact().position();
+      readAt(position, buffer);
+      position += buffer.position() - kept;
+      buffer.flip();
+    }
+
+    private void readAt(long offset, ByteBuffer target) throws IOException {
+      if (file.read(target, offset) < 0) {
         throw new EOFException("unexpected end of sort spill file");
       }
-      position += bytes;
-      buffer.flip();
     }
   }
 

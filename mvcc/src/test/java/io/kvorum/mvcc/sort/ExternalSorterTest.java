@@ -72,6 +72,28 @@ class ExternalSorterTest {
     assertThat(directory).isEmptyDirectory();
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void keysThatDifferBeyondWhatTheMergeHolds_sorted_areInOrderAndOtherwiseAsAdded(
+      boolean isReversed) throws Exception {
+    Random random = new Random(8);
+    List<Row> rows = new ArrayList<>();
+    try (ExternalSorter sorter = newSorter(20_000)) {
+      if (isReversed) {
+        sorter.reverseOrder();
+      }
+      for (int i = 0; i < 300; i++) {
+        int sharedBytes = ExternalSorter.MAX_KEY_BYTES + (i % 3 == 0 ? 6_000 : -6);
+        rows.add(new Row(randomKey(random, sharedBytes), new byte[] {(byte) i}));
+        sorter.add(rows.getLast().key(), rows.getLast().payload());
+      }
+      rows.sort((a, b) -> (isReversed ? -1 : 1) * Arrays.compareUnsigned(a.key(), b.key()));
+
+      assertThat(readAll(sorter).equals(rows.stream().map(ExternalSorterTest::format).toList()))
+          .isTrue();
+    }
+  }
+
   @Test
   void largePayloadsInManyRuns_merged_onlyOneIsReadAtATime() throws Exception {
     int payloadBytes = 256 << 10;
