@@ -14,6 +14,7 @@ import static io.kvorum.server.member.MemberThreads.TICK_MILLIS;
 
 import io.grpc.BindableService;
 import io.grpc.ServerInterceptors;
+import io.kvorum.common.DiskBudget;
 import io.kvorum.mvcc.MvccStore;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.replica.auth.TokenProvider;
@@ -34,6 +35,7 @@ import io.kvorum.server.pipeline.ReadIndexBarrier;
 import io.kvorum.server.pipeline.ReadinessInterceptor;
 import io.kvorum.server.pipeline.ResponseHeaders;
 import io.kvorum.server.pipeline.ServiceContext;
+import io.kvorum.server.pipeline.SpillDirectory;
 import io.kvorum.server.pipeline.WriteExecutor;
 import io.kvorum.server.service.auth.AuthService;
 import io.kvorum.server.service.cluster.ClusterService;
@@ -179,6 +181,10 @@ final class ClientApi {
         writes,
         reads,
         new SnapshotPins(store::replacedBytes, pinnedBytes),
+        new SpillDirectory(
+            replica.storage().tempDirectory(),
+            Math.max(pinnedBytes, StorageQuota.DEFAULT_BYTES / 2),
+            () -> DiskBudget.backgroundReserveBytes(store.sizeBytes())),
         server.clients.loops(),
         threads.pools(),
         CLOCK);

@@ -32,7 +32,6 @@ import io.kvorum.proto.mvcc.Event;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.server.admission.ConnectionAccount;
 import io.kvorum.server.admission.MemoryLedger;
-import io.kvorum.server.admission.Purpose;
 import io.kvorum.server.admission.Refusals;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
@@ -111,8 +110,8 @@ class SlowClientsIT {
     slowChannel.shutdownNow();
     try {
       eventually(() -> assertThat(member.metric(OPEN_READS)).isZero());
-      eventually(() -> assertThat(ledger().reservedBytes(Purpose.REQUEST)).isZero());
-      eventually(() -> assertThat(ledger().reservedBytes(Purpose.RESPONSE)).isZero());
+      eventually(() -> assertThat(ledger().reservedBytes()).isZero());
+      eventually(() -> assertThat(ledger().responses().usedBytes()).isZero());
     } finally {
       member.close();
     }

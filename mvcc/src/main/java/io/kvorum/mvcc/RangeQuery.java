@@ -93,6 +93,12 @@ public record RangeQuery(
         || maxCreateRevision != 0;
   }
 
+  /// A client-visible etcd quirk: without an explicit sort order, only the first limit + 1 keys in
+  /// key order are sorted.
+  public boolean appliesLimitBeforeSort() {
+    return order == SortOrder.NONE && !isFiltered();
+  }
+
   /// Returns whether a live record matches all revision filters.
   boolean matches(StoredRecord record) {
     return (minModRevision == 0 || record.modRevision() >= minModRevision)

@@ -135,7 +135,7 @@ final class RangeReader {
         if (heap.size() > limit()) {
           heap.poll();
         }
-        if (matchCount > limit() && appliesLimitBeforeSort()) {
+        if (matchCount > limit() && query.appliesLimitBeforeSort()) {
           scannedAll = false;
           break;
         }
@@ -161,12 +161,6 @@ final class RangeReader {
     return largeValue == null
         ? finish(candidate.kv())
         : read(candidate.kv().key().toByteArray(), largeValue);
-  }
-
-  /// A client-visible etcd quirk: without an explicit sort order, only the first limit + 1 keys in
-  /// key order are sorted.
-  private boolean appliesLimitBeforeSort() {
-    return query.order() == SortOrder.NONE && !query.isFiltered();
   }
 
   /// Compares by the sort target, breaking ties by key so that all members return the same result.

@@ -390,21 +390,21 @@ public final class ReadTxn implements AutoCloseable {
     return LeaseTable.get(view(), leaseId) != null;
   }
 
-  /// Visits the keys attached to a lease, in key order.
-  public void forEachAttachedKey(long leaseId, Consumer<ByteString> visitor) {
-    allAttachedKeysMatch(
-        leaseId,
-        key -> {
-          visitor.accept(key);
-          return true;
-        });
-  }
-
   /// Returns whether all keys attached to the lease match `condition`.
   public boolean allAttachedKeysMatch(long leaseId, Predicate<ByteString> condition) {
+    return allAttachedKeysMatch(leaseId, ByteString.EMPTY, condition);
+  }
+
+  /// Tests those that follow `after` in key order, or all if that is empty, until one does not
+  /// match.
+  public boolean allAttachedKeysMatch(
+      long leaseId, ByteString after, Predicate<ByteString> condition) {
     checkOpen();
     return LeaseTable.allAttachedKeysMatch(
-        view(), leaseId, key -> condition.test(UnsafeByteOperations.unsafeWrap(key)));
+        view(),
+        leaseId,
+        after.isEmpty() ? null : after.toByteArray(),
+        key -> condition.test(UnsafeByteOperations.unsafeWrap(key)));
   }
 
   /// Hashes the key-values that are live at `revision`; 0 or less selects the current revision. The

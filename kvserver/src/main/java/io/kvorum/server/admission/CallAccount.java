@@ -85,22 +85,21 @@ public final class CallAccount {
     connection.chargeHeap(bytes);
   }
 
-  /// Asks for memory, and waits fairly if there is none. The caller must release the reservation,
-  /// even if it was never granted. One of 0 bytes is granted at once.
+  /// Asks for the memory for an upload, and waits fairly if there is none. The caller must release
+  /// the reservation, even if it was never granted.
   ///
-  /// @param bytes is reduced to the [#reservableBytes]
+  /// @param bytes is reduced to the limit of the queue
   /// @param onGranted runs on any thread, possibly before this method returns, and must not block
   /// @param onPreempted runs likewise if the memory has been given to another client. It must end
   ///   the call
-  public Reservation reserve(
-      Purpose purpose, long bytes, Runnable onGranted, Runnable onPreempted) {
-    ReservationQueue queue = connection.ledger().queue(purpose);
+  public Reservation reserve(long bytes, Runnable onGranted, Runnable onPreempted) {
+    ReservationQueue queue = connection.ledger().uploads();
     return queue.reserve(this, Math.min(bytes, queue.limitBytes()), onGranted, onPreempted);
   }
 
-  /// Returns the size of the largest possible reservation.
-  public long reservableBytes(Purpose purpose) {
-    return connection.ledger().queue(purpose).limitBytes();
+  /// Returns an empty grant of the memory for responses. The caller must release what it takes.
+  public SparePool.Grant takeResponseMemory() {
+    return connection.ledger().responses().open(this);
   }
 
   /// Holds the charge until the matching [#release].
@@ -120,7 +119,7 @@ public final class CallAccount {
     connection.chargeHeap(-refundBytes);
   }
 
-  /// Records that the call holds a [Reservation] or a snapshot of the store, until the matching
+  /// Records that the call holds spare memory or a snapshot of the store, until the matching
   /// [#unpin]. Only such a call is ended if its client stops reading.
   public void pin() {
     pins.incrementAndGet();

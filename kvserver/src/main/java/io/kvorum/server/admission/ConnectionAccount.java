@@ -30,7 +30,7 @@ public final class ConnectionAccount {
     long heapBytes;
     long bufferBytes;
     long transferredBytes;
-    final ReservedBytes reservedBytes = new ReservedBytes();
+    long reservedBytes;
 
     long chargedBytes() {
       return heapBytes + bufferBytes;
@@ -165,13 +165,13 @@ public final class ConnectionAccount {
   }
 
   /// Records reserved memory, or its release if `bytes` is negative.
-  synchronized void addReservedBytes(Purpose purpose, long bytes) {
-    usage.reservedBytes.add(purpose, bytes);
-    share.addReservedBytes(purpose, bytes);
+  synchronized void addReservedBytes(long bytes) {
+    usage.reservedBytes += bytes;
+    share.addReservedBytes(bytes);
   }
 
-  synchronized long reservedBytes(Purpose purpose) {
-    return usage.reservedBytes.get(purpose);
+  synchronized long reservedBytes() {
+    return usage.reservedBytes;
   }
 
   @GuardedBy("this")
@@ -247,10 +247,8 @@ public final class ConnectionAccount {
 
   synchronized void moveTo(Tenant tenant, MemoryLedger.Share target) {
     ledger.onCharged(this, usage.chargedBytes(), 0);
-    for (Purpose purpose : Purpose.values()) {
-      share.addReservedBytes(purpose, -reservedBytes(purpose));
-      target.addReservedBytes(purpose, reservedBytes(purpose));
-    }
+    share.addReservedBytes(-usage.reservedBytes);
+    target.addReservedBytes(usage.reservedBytes);
     share = target;
     client = new ClientId(tenant, client.connectionId());
     ledger.onCharged(this, 0, usage.chargedBytes());

@@ -4,11 +4,9 @@ import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.replica.limits.MemoryDefaults;
 import io.kvorum.server.admission.ConnectionAccount.ClientId;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,9 +23,10 @@ import java.util.function.LongSupplier;
 /// restricted while memory is plentiful. When it runs short, the [VictimRule] takes it from the
 /// *heaviest* tenant, which is the one that holds the most.
 ///
-/// A large message is [reserved][CallAccount#reserve] before it is allocated, and waits in a
-/// [ReservationQueue] if necessary. What cannot wait, such as a call that has arrived, is *charged*
-/// as *client memory*:
+/// A response takes what is spare in a [SparePool] of its own, so it never waits, and slow readers
+/// never get a request rejected. A large upload is [reserved][CallAccount#reserve] before it is
+/// received, and waits in the [ReservationQueue] if necessary. Everything else, such as a call that
+/// has arrived, is *charged* as *client memory*:
 ///
 /// ```
 /// client memory    effect
@@ -39,8 +38,7 @@ import java.util.function.LongSupplier;
 ///
 /// It can exceed the limit because some memory is charged unconditionally, and because a closed
 /// connection takes a moment to free its memory. A large request reserves a part of client memory,
-/// which it then fills as it arrives. Responses have a limit of their own, so that slow readers
-/// never get a request rejected. [ConnectionSlots] limits the number of connections.
+/// which it then fills as it arrives. [ConnectionSlots] limits the number of connections.
 ///
 /// **An example.** The limit is 128 MiB. User A has 80 MiB on one connection, and user B has 20
 /// MiB, which together exceed the soft limit. A's next request is rejected. B's is admitted,
@@ -71,7 +69,8 @@ public final class MemoryLedger {
   private final long limitBytes;
   private final LongSupplier nanoClock;
   private final VictimRule victimRule;
-  private final Map<Purpose, ReservationQueue> queues = new EnumMap<>(Purpose.class);
+  private final ReservationQueue uploads;
+  private final SparePool responses;
   private final Refusals refusals;
   private final AtomicLong usedBytes = new AtomicLong();
   private final AtomicLong closingBytes = new AtomicLong(); // held by closed connections
@@ -91,7 +90,7 @@ public final class MemoryLedger {
   static final class Share {
     private final boolean isAnonymous;
     private final AtomicLong bytes = new AtomicLong();
-    private final ReservedBytes reservedBytes = new ReservedBytes();
+    private final AtomicLong reservedBytes = new AtomicLong(); // for uploads
     private final Set<ConnectionAccount> connections = new HashSet<>(); // guarded by the lock
     private final Set<ConnectionAccount> heavyConnections = ConcurrentHashMap.newKeySet();
 
@@ -99,17 +98,17 @@ public final class MemoryLedger {
       this.isAnonymous = tenant instanceof Tenant.Anonymous;
     }
 
-    void addReservedBytes(Purpose purpose, long bytes) {
-      reservedBytes.add(purpose, bytes);
+    void addReservedBytes(long bytes) {
+      reservedBytes.addAndGet(bytes);
     }
 
     private boolean isUnused() {
-      return connections.isEmpty() && bytes.get() == 0 && reservedBytes.isZero();
+      return connections.isEmpty() && bytes.get() == 0 && reservedBytes.get() == 0;
     }
   }
 
   /// @param limitBytes the limit of client memory
-  /// @param responseBytes the limit of [Purpose#RESPONSE]
+  /// @param responseBytes the limit of [#responses]
   public MemoryLedger(long limitBytes, long responseBytes, int maxConnections) {
     this(limitBytes, responseBytes, maxConnections, System::nanoTime);
   }
@@ -120,19 +119,14 @@ public final class MemoryLedger {
     this.victimRule = new VictimRule(limitBytes);
     this.slots = new ConnectionSlots(maxConnections);
     this.refusals = new Refusals(nanoClock);
-    addQueue(Purpose.REQUEST, limitBytes / LARGE_REQUESTS_DIVISOR);
-    addQueue(Purpose.RESPONSE, responseBytes);
+    this.uploads =
+        new ReservationQueue(limitBytes / LARGE_REQUESTS_DIVISOR, this::reservedBy, nanoClock);
+    this.responses = new SparePool(responseBytes);
   }
 
-  private void addQueue(Purpose purpose, long bytes) {
-    queues.put(
-        purpose,
-        new ReservationQueue(purpose, bytes, tenant -> reservedBy(tenant, purpose), nanoClock));
-  }
-
-  private long reservedBy(Object tenant, Purpose purpose) {
+  private long reservedBy(Object tenant) {
     Share share = shares.get(tenant);
-    return share == null ? 0 : share.reservedBytes.get(purpose);
+    return share == null ? 0 : share.reservedBytes.get();
   }
 
   /// Returns a connection with a minimal ledger of its own.
@@ -424,22 +418,28 @@ public final class MemoryLedger {
     return usedBytes.get();
   }
 
-  ReservationQueue queue(Purpose purpose) {
-    return Objects.requireNonNull(queues.get(purpose));
+  /// Returns the memory from which responses take their pieces.
+  public SparePool responses() {
+    return responses;
   }
 
-  public long reservedBytes(Purpose purpose) {
-    return queue(purpose).usedBytes();
+  ReservationQueue uploads() {
+    return uploads;
   }
 
-  /// Returns the number of messages that are waiting for memory.
-  public int waitingCount(Purpose purpose) {
-    return queue(purpose).waitingCount();
+  /// Returns the memory that uploads have reserved.
+  public long reservedBytes() {
+    return uploads.usedBytes();
   }
 
-  /// Serves the messages that are starved of memory. Called a few times per second.
+  /// Returns the number of uploads that are waiting for memory.
+  public int waitingCount() {
+    return uploads.waitingCount();
+  }
+
+  /// Serves the uploads that are starved of memory. Called a few times per second.
   public void tick() {
-    queues.values().forEach(ReservationQueue::tick);
+    uploads.tick();
   }
 
   public Refusals refusals() {

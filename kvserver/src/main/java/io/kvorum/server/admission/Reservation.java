@@ -3,15 +3,15 @@ package io.kvorum.server.admission;
 import io.kvorum.server.admission.ConnectionAccount.ClientId;
 import org.jspecify.annotations.Nullable;
 
-/// The memory for one message, or its place in a [ReservationQueue]. Thread-safe: the queue's lock
+/// The memory for one upload, or its place in a [ReservationQueue]. Thread-safe: the queue's lock
 /// guards the fields.
 public final class Reservation implements VictimRule.Holding {
   private final ReservationQueue queue;
   final Runnable onGranted;
   final long startNanos;
-  CallAccount call;
-  long bytes;
-  Runnable onPreempted;
+  final CallAccount call;
+  final long bytes;
+  final Runnable onPreempted;
   FairQueue<Reservation>.@Nullable Entry entry; // null unless it is in the fair queue
   long grantedNanos;
   boolean isReported; // as starved
@@ -39,18 +39,6 @@ public final class Reservation implements VictimRule.Holding {
   @Override
   public long bytes() {
     return bytes;
-  }
-
-  /// Changes the size of a granted reservation, without waiting. It grows only as far as there is
-  /// spare memory. Returns the new size, which is 0 unless the reservation is granted.
-  public long resize(long wantedBytes) {
-    return queue.resize(this, wantedBytes);
-  }
-
-  /// Makes another call hold the granted memory. Returns false if it has been preempted. Runs no
-  /// callbacks, so the caller may hold a lock.
-  public boolean transferTo(CallAccount holder, Runnable onHolderPreempted) {
-    return queue.transfer(this, holder, onHolderPreempted);
   }
 
   /// Releases the memory, or leaves the queue. Idempotent.

@@ -56,7 +56,6 @@ final class ReservationQueue {
   /// Each preemption scans all reservations, so this bounds the time for which a tick has the lock.
   private static final int MAX_PREEMPTIONS_PER_TICK = 8;
 
-  private final Purpose purpose;
   private final long limitBytes;
   private final VictimRule victimRule;
   private final ToLongFunction<Object> tenantBytes;
@@ -70,13 +69,8 @@ final class ReservationQueue {
   private final Set<Reservation> waiting = new LinkedHashSet<>(); // includes the huge ones
   private final SequencedSet<Reservation> waitingHuge = new LinkedHashSet<>();
 
-  /// @param tenantBytes returns what the ledger has recorded for a [Tenant] and this purpose
-  ReservationQueue(
-      Purpose purpose,
-      long limitBytes,
-      ToLongFunction<Object> tenantBytes,
-      LongSupplier nanoClock) {
-    this.purpose = purpose;
+  /// @param tenantBytes returns what the ledger has recorded for a [Tenant]
+  ReservationQueue(long limitBytes, ToLongFunction<Object> tenantBytes, LongSupplier nanoClock) {
     this.limitBytes = limitBytes;
     this.victimRule = new VictimRule(limitBytes);
     this.tenantBytes = tenantBytes;
@@ -107,47 +101,13 @@ final class ReservationQueue {
       waiting.add(next);
       if (victimRule.isHuge(bytes)) {
         waitingHuge.add(next);
-      } else if (bytes == 0 || projectedConnectionBytes(next) <= unusedSpareBytes()) {
+      } else if (projectedConnectionBytes(next) <= unusedSpareBytes()) {
         grant(next, callbacks);
       } else {
         next.entry = queue.add(next.client(), next);
       }
     });
     return next;
-  }
-
-  /// A reservation grows by at most half of the unused spare memory, after subtracting its tenant's
-  /// usage a second time. Each thus leaves some for the next, and a tenant that holds a lot gets
-  /// less than the others.
-  long resize(Reservation held, long wantedBytes) {
-    List<Runnable> callbacks = new ArrayList<>(0);
-    long bytes = 0;
-    synchronized (lock) {
-      if (granted.contains(held)) {
-        long spareBytes = Math.max(0, unusedSpareBytes() - tenantBytes(held)) / 2;
-        bytes = Math.min(wantedBytes, held.bytes + spareBytes);
-        record(held, bytes - held.bytes);
-        held.bytes = bytes;
-        grantInOrder(callbacks);
-      }
-    }
-    callbacks.forEach(Runnable::run);
-    return bytes;
-  }
-
-  boolean transfer(Reservation held, CallAccount holder, Runnable onPreempted) {
-    synchronized (lock) {
-      if (!granted.contains(held)) {
-        return false;
-      }
-      record(held, -held.bytes);
-      held.call.unpin();
-      held.call = holder;
-      held.onPreempted = onPreempted;
-      record(held, held.bytes);
-      holder.pin();
-      return true;
-    }
   }
 
   void release(Reservation reservation) {
@@ -242,7 +202,7 @@ final class ReservationQueue {
 
   /// Returns what the connection of a waiting message would hold if the message were granted.
   private long projectedConnectionBytes(Reservation next) {
-    return next.call.connection().reservedBytes(purpose) + next.bytes;
+    return next.call.connection().reservedBytes() + next.bytes;
   }
 
   private static boolean isStarved(Reservation next, long nowNanos) {
@@ -354,7 +314,6 @@ final class ReservationQueue {
     next.grantedNanos = nanoClock.getAsLong();
     granted.add(next);
     record(next, next.bytes);
-    next.call.pin();
     callbacks.add(next.onGranted);
   }
 
@@ -362,12 +321,11 @@ final class ReservationQueue {
   private void revoke(Reservation reservation) {
     if (granted.remove(reservation)) {
       record(reservation, -reservation.bytes);
-      reservation.call.unpin();
     }
   }
 
   private void record(Reservation reservation, long bytes) {
     usedBytes += bytes;
-    reservation.call.connection().addReservedBytes(purpose, bytes);
+    reservation.call.connection().addReservedBytes(bytes);
   }
 }

@@ -295,14 +295,6 @@ public final class GrpcErrors {
     return Status.INTERNAL.withDescription("kvorum: snapshot failed: " + cause.getMessage());
   }
 
-  /// Returns the status for a response that needs more memory than the entire read budget. etcd has
-  /// no such limit.
-  public static Status exceedsReadBudget(long responseBytes, long budgetBytes) {
-    return Status.RESOURCE_EXHAUSTED.withDescription(
-        "kvorum: response of %d bytes exceeds the read budget of %d bytes; use limit or RangeStream"
-            .formatted(responseBytes, budgetBytes));
-  }
-
   /// Returns the status for a range or transaction response that exceeds the maximum gRPC message
   /// size.
   public static Status readResponseTooLarge(long responseBytes) {

@@ -19,6 +19,7 @@ import java.util.function.Supplier;
 /// @param clusterState supplies the members, alarms and cluster version as of the last applied
 ///   batch
 /// @param snapshotPins bounds the disk space held by responses that are read from a snapshot
+/// @param spills sorts the responses for which no memory is spare
 public record ServiceContext(
     RpcTable rpcs,
     MvccStore store,
@@ -31,6 +32,7 @@ public record ServiceContext(
     WriteExecutor writes,
     ReadIndexBarrier reads,
     SnapshotPins snapshotPins,
+    SpillDirectory spills,
     EventLoops loops,
     Pools pools,
     LongSupplier nanoClock) {

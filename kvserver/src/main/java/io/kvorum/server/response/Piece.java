@@ -1,21 +1,18 @@
 package io.kvorum.server.response;
 
 import com.google.protobuf.MessageLite;
-import io.kvorum.server.admission.Purpose;
-import io.kvorum.server.admission.Reservation;
+import io.kvorum.server.admission.SparePool;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// The bytes that a [ResponseSource] contributes in one step, and the memory for them, which is
 /// held until they have been sent. A piece can end anywhere, and can have several messages.
 ///
-/// A source that can stop at any byte asks how much [#room] there is, and never waits. A lone
-/// client thus gets megabytes at a time, and each of thousands of slow ones a few kilobytes. A
-/// source that needs a certain amount [waits][#reserve] for it. Whatever exceeds the reservation is
-/// charged to the connection.
+/// A source asks how much [#room] there is, and never waits. A lone client thus gets megabytes at a
+/// time, and each of thousands of slow ones a few kilobytes. Whatever exceeds the spare memory that
+/// the piece has taken is charged to the connection.
 ///
 /// One thread at a time fills a piece. The call can end meanwhile.
 public final class Piece {
@@ -25,6 +22,10 @@ public final class Piece {
   /// There is always room for this much. A value is read again for each piece that has a part of
   /// it, which makes much smaller pieces too expensive.
   public static final int MIN_BYTES = 8 << 10;
+
+  /// Holds all but the largest pages. Much more would let a few slow readers of long lists take all
+  /// of the spare memory.
+  private static final int MAX_AHEAD_BYTES = 16 << 20;
 
   /// The heap that a queued buffer takes, which dominates for small messages.
   private static final int BUFFER_OVERHEAD_BYTES = 384;
@@ -63,8 +64,8 @@ public final class Piece {
   private final List<Ahead> ahead = new ArrayList<>(0);
 
   // These are guarded by `this`.
-  private @Nullable Reservation reservation;
-  private long reservedBytes;
+  private SparePool.@Nullable Grant spare; // null while the piece is small
+  private long spareBytes;
   private long allocatedBytes;
   private long chargedBytes;
   private boolean isCanceled;
@@ -75,25 +76,18 @@ public final class Piece {
 
   /// Returns how many of `wantedBytes` can be added, after taking spare memory for them.
   public synchronized long room(long wantedBytes) {
-    if (allocatedBytes + wantedBytes > Math.max(reservedBytes, MIN_BYTES) && !isCanceled) {
-      if (reservation == null) {
-        reservation = stream.account().reserve(Purpose.RESPONSE, 0, () -> {}, stream::preempt);
+    if (allocatedBytes + wantedBytes > Math.max(spareBytes, MIN_BYTES) && !isCanceled) {
+      if (spare == null) {
+        spare = stream.account().takeResponseMemory();
       }
       resize(allocatedBytes + wantedBytes);
     }
-    return Math.clamp(Math.max(reservedBytes, MIN_BYTES) - allocatedBytes, 0, wantedBytes);
+    return Math.clamp(Math.max(spareBytes, MIN_BYTES) - allocatedBytes, 0, wantedBytes);
   }
 
-  /// Waits fairly for memory, of which the piece later keeps only what it has used. Must be called
-  /// first, on the event loop. The result completes on any thread, or never if the call ends.
-  public synchronized CompletableFuture<Void> reserve(long bytes) {
-    CompletableFuture<Void> granted = new CompletableFuture<>();
-    reservedBytes = bytes;
-    reservation =
-        stream
-            .account()
-            .reserve(Purpose.RESPONSE, bytes, () -> granted.complete(null), stream::preempt);
-    return granted;
+  /// Returns whether there is room to [encode][#encodeAhead] this much more.
+  public synchronized boolean canEncodeAhead(int length) {
+    return allocatedBytes + length <= MAX_AHEAD_BYTES && room(length) == length;
   }
 
   /// Adds a whole message.
@@ -143,18 +137,14 @@ public final class Piece {
   private List<ByteBuf> allocate(int length, Encoder encoder) {
     synchronized (this) {
       allocatedBytes += length + BUFFER_OVERHEAD_BYTES;
-      charge(allocatedBytes - reservedBytes);
+      charge(allocatedBytes - spareBytes);
     }
     return NetworkBuffers.encode(length, encoder);
   }
 
   private void resize(long bytes) {
-    if (reservation != null) {
-      reservedBytes = reservation.resize(bytes);
-      if (reservedBytes == 0) {
-        reservation.release();
-        reservation = null;
-      }
+    if (spare != null) {
+      spareBytes = spare.resize(bytes);
     }
   }
 
@@ -166,17 +156,18 @@ public final class Piece {
     }
   }
 
-  /// Gives back the memory that has not been used. A source calls this before it waits.
+  /// Gives back the memory that has not been used. A source calls this before it waits for a
+  /// thread.
   public synchronized void trim() {
     resize(allocatedBytes);
-    charge(allocatedBytes - reservedBytes);
+    charge(allocatedBytes - spareBytes);
   }
 
   List<Part> parts() {
     return parts;
   }
 
-  /// Stops waiting for memory, because the call has ended while the piece is being filled.
+  /// Takes no more spare memory, because the call has ended while the piece is being filled.
   synchronized void cancel() {
     isCanceled = true;
     trim();

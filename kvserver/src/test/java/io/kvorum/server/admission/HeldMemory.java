@@ -1,22 +1,31 @@
 package io.kvorum.server.admission;
 
+import java.util.ArrayList;
+import java.util.List;
+
 /// The memory for responses, held by another client until this is closed.
 public final class HeldMemory implements AutoCloseable {
-  private final Reservation held;
+  private final List<SparePool.Grant> held = new ArrayList<>();
 
-  private HeldMemory(Reservation held) {
-    this.held = held;
-  }
-
-  /// Holds all of it but `spareBytes`.
+  /// Holds all of it but about `spareBytes`. That takes many tenants, because each gets only half.
   public static HeldMemory leaving(MemoryLedger ledger, long spareBytes) {
-    CallAccount other = ledger.open("10.0.0.9", () -> {}).openCall();
-    long bytes = other.reservableBytes(Purpose.RESPONSE) * 3 / 4 - spareBytes;
-    return new HeldMemory(other.reserve(Purpose.RESPONSE, bytes, () -> {}, () -> {}));
+    HeldMemory memory = new HeldMemory();
+    SparePool pool = ledger.responses();
+    for (int i = 0; i < Long.SIZE; i++) {
+      ConnectionAccount other = ledger.open("10.0.9." + i, () -> {});
+      memory.held.add(pool.open(other.openCall()));
+      var _ =
+          memory
+              .held
+              .getLast()
+              .resize(Math.max(0, pool.limitBytes() - pool.usedBytes() - spareBytes));
+      other.close();
+    }
+    return memory;
   }
 
   @Override
   public void close() {
-    held.release();
+    held.forEach(SparePool.Grant::release);
   }
 }

@@ -109,17 +109,17 @@ class MemoryLedgerTest {
 
   @Test
   void connectionAuthenticates_takesItsReservationsToItsUser() {
-    MemoryLedger ledger = new MemoryLedger(32 * MIB, 100, 8);
+    MemoryLedger ledger = new MemoryLedger(300, 0, 8);
     ConnectionAccount connection = ledger.open("10.0.0.1", () -> {});
-    var _ = connection.openCall().reserve(Purpose.RESPONSE, 80, () -> {}, () -> {});
+    var _ = connection.openCall().reserve(80, () -> {}, () -> {});
     ConnectionAccount sibling = ledger.open("10.0.0.2", () -> {});
     sibling.authenticate("alice");
 
     connection.authenticate("alice");
     List<String> granted = new ArrayList<>();
-    var _ = sibling.openCall().reserve(Purpose.RESPONSE, 9, () -> granted.add("alice"), () -> {});
+    var _ = sibling.openCall().reserve(9, () -> granted.add("alice"), () -> {});
     CallAccount neighbor = ledger.open("10.0.0.1", () -> {}).openCall();
-    var _ = neighbor.reserve(Purpose.RESPONSE, 9, () -> granted.add("neighbor"), () -> {});
+    var _ = neighbor.reserve(9, () -> granted.add("neighbor"), () -> {});
 
     assertThat(granted).containsExactly("neighbor");
     assertThat(ledger.usedBytes()).as("a reservation is not charged as well").isZero();

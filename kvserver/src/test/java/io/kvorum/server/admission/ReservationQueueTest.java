@@ -1,6 +1,5 @@
 package io.kvorum.server.admission;
 
-import static io.kvorum.server.admission.Purpose.RESPONSE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.replica.ManualClock;
@@ -14,7 +13,7 @@ class ReservationQueueTest {
   private static final Duration TICK = Duration.ofMillis(100);
 
   private final ManualClock clock = new ManualClock();
-  private final MemoryLedger clients = new MemoryLedger(1 << 20, 100, 1_000, clock);
+  private final MemoryLedger clients = new MemoryLedger(300, 0, 1_000, clock);
   private final List<String> granted = new ArrayList<>();
   private final List<String> preempted = new ArrayList<>();
 
@@ -29,15 +28,6 @@ class ReservationQueueTest {
     first.release();
 
     assertThat(granted).endsWith("second");
-  }
-
-  @Test
-  void responsesHoldEverything_requestIsGranted() {
-    var _ = reserve(user("alice"), "response", 100);
-
-    var _ = user("alice").reserve(Purpose.REQUEST, 100, () -> granted.add("request"), () -> {});
-
-    assertThat(granted).containsExactly("response", "request");
   }
 
   /// Alice's message has the highest priority, and she can take nothing from anybody.
@@ -94,7 +84,7 @@ class ReservationQueueTest {
   }
 
   @Test
-  void slowReaderOfTheSameTenantHoldsSome_hugeMessageFits_isServedOnceStarved() {
+  void slowSenderOfTheSameTenantHoldsSome_hugeMessageFits_isServedOnceStarved() {
     var _ = reserve(user("alice"), "slow", 20);
     var _ = reserve(user("alice"), "huge", 55);
     assertThat(granted).containsExactly("slow");
@@ -134,7 +124,7 @@ class ReservationQueueTest {
   }
 
   @Test
-  void oneMessageEach_neverRead_rotateEveryMinuteExceptForTheOldestHalf() {
+  void oneMessageEach_neverFinished_rotateEveryMinuteExceptForTheOldestHalf() {
     for (int i = 0; i < 30; i++) {
       var _ = reserve(anonymous("10.0.0." + i), i < 5 ? "oldest" : "other", 10);
     }
@@ -143,7 +133,7 @@ class ReservationQueueTest {
     assertThat(preempted).isEmpty();
     pass(ReservationQueue.MAX_HOLD_TIME.multipliedBy(4));
 
-    assertThat(clients.waitingCount(RESPONSE)).isZero();
+    assertThat(clients.waitingCount()).isZero();
     assertThat(preempted).hasSize(20).containsOnly("other");
   }
 
@@ -233,31 +223,6 @@ class ReservationQueueTest {
   }
 
   @Test
-  void oneTenantTakesAllSpareMemory_someRemainsForOthers() {
-    CallAccount greedy = user("alice");
-    Reservation growing = reserve(greedy, "greedy", 0);
-    for (int bytes = 1; growing.resize(bytes) == bytes; bytes++) {}
-
-    assertThat(clients.reservedBytes(RESPONSE)).isEqualTo(37);
-    assertThat(reserve(user("bob"), "bob", 0).resize(100)).isEqualTo(19);
-  }
-
-  @Test
-  void reservation_transferred_isChargedToTheNewHolder() {
-    CallAccount alice = user("alice");
-    CallAccount bob = user("bob");
-    Reservation shared = reserve(alice, "shared", 60);
-
-    assertThat(shared.transferTo(bob, () -> {})).isTrue();
-    var _ = reserve(bob, "bob", 1);
-    var _ = reserve(user("alice"), "alice", 1);
-
-    assertThat(granted).containsExactly("shared", "alice");
-    assertThat(alice.isPinning()).isFalse();
-    assertThat(bob.isPinning()).isTrue();
-  }
-
-  @Test
   void randomOperations_stayWithinTheLimitAndLeakNothing() {
     SplittableRandom random = new SplittableRandom(3);
     List<CallAccount> calls = new ArrayList<>();
@@ -269,31 +234,23 @@ class ReservationQueueTest {
     for (int step = 0; step < 20_000; step++) {
       CallAccount call = calls.get(random.nextInt(calls.size()));
       int size = random.nextInt(1, 40);
-      switch (open.size() > 30 ? 0 : random.nextInt(open.isEmpty() ? 3 : 0, 6)) {
+      switch (open.size() > 30 ? 0 : random.nextInt(open.isEmpty() ? 1 : 0, 4)) {
         case 0 -> open.remove(random.nextInt(open.size())).release();
-        case 1 -> {
-          var _ = open.get(random.nextInt(open.size())).resize(size);
-        }
-        case 2 -> {
-          var _ = open.get(random.nextInt(open.size())).transferTo(call, () -> {});
-        }
-        case 3 -> open.add(call.reserve(RESPONSE, 0, () -> {}, () -> {}));
-        case 4 -> open.add(call.reserve(RESPONSE, size, () -> {}, () -> preempted.add("")));
+        case 1, 2 -> open.add(call.reserve(size, () -> {}, () -> preempted.add("")));
         default -> pass(Duration.ofSeconds(1));
       }
-      assertThat(clients.reservedBytes(RESPONSE)).isBetween(0L, 100L);
+      assertThat(clients.reservedBytes()).isBetween(0L, 100L);
     }
     open.forEach(Reservation::release);
 
     assertThat(preempted).isNotEmpty();
-    assertThat(clients.reservedBytes(RESPONSE)).isZero();
-    assertThat(calls).allMatch(call -> call.connection().reservedBytes(RESPONSE) == 0);
-    assertThat(clients.waitingCount(RESPONSE)).isZero();
-    assertThat(calls).noneMatch(CallAccount::isPinning);
+    assertThat(clients.reservedBytes()).isZero();
+    assertThat(calls).allMatch(call -> call.connection().reservedBytes() == 0);
+    assertThat(clients.waitingCount()).isZero();
   }
 
   private Reservation reserve(CallAccount call, String name, long bytes) {
-    return call.reserve(RESPONSE, bytes, () -> granted.add(name), () -> preempted.add(name));
+    return call.reserve(bytes, () -> granted.add(name), () -> preempted.add(name));
   }
 
   private void pass(Duration time) {

@@ -38,9 +38,8 @@ import io.kvorum.replica.read.ReadFailure;
 import io.kvorum.replica.state.ClusterState;
 import io.kvorum.replica.state.ServingState;
 import io.kvorum.server.admission.FairExecutor;
+import io.kvorum.server.admission.HeldMemory;
 import io.kvorum.server.admission.MemoryLedger;
-import io.kvorum.server.admission.Purpose;
-import io.kvorum.server.admission.Reservation;
 import io.kvorum.server.admission.SnapshotPins;
 import io.kvorum.server.audit.AuditLog;
 import io.kvorum.server.rpc.RpcTable;
@@ -117,6 +116,8 @@ public final class ApiServerFixture implements AutoCloseable {
   private final PeerConnectionTracker connections = new PeerConnectionTracker(System::nanoTime);
   public volatile List<AlarmMember> alarms = List.of();
   public volatile Optional<String> version = Optional.of("3.7.0");
+  public final Path spillDirectory;
+  public volatile long diskReserveBytes;
   public final MvccStore store;
   final ExecutorService pool = Executors.newFixedThreadPool(4);
   final Executor threads = new FairExecutor(pool, System::nanoTime);
@@ -181,6 +182,7 @@ public final class ApiServerFixture implements AutoCloseable {
       RpcTable rpcs,
       Function<ServiceContext, Stream<BindableService>> moreServices)
       throws IOException {
+    this.spillDirectory = Files.createDirectories(directory.resolveSibling("spills"));
     this.store =
         MvccStore.open(directory, StoreOptions.defaults().withNativeBudgetBytes(64L << 20));
 
@@ -239,17 +241,14 @@ public final class ApiServerFixture implements AutoCloseable {
     return port.ledger();
   }
 
-  /// Returns what responses have reserved.
+  /// Returns the spare memory that responses have taken.
   public long reservedBytes() {
-    return ledger().reservedBytes(Purpose.RESPONSE);
+    return ledger().responses().usedBytes();
   }
 
-  /// Reserves all memory for responses, as another client.
-  public Reservation reserveAll() {
-    return ledger()
-        .open("10.0.0.9", () -> {})
-        .openCall()
-        .reserve(Purpose.RESPONSE, Long.MAX_VALUE, () -> {}, () -> {});
+  /// Takes all memory for responses, as other clients.
+  public HeldMemory reserveAll() {
+    return HeldMemory.leaving(ledger(), 0);
   }
 
   private ServiceContext context(RpcTable rpcs) {
@@ -266,6 +265,7 @@ public final class ApiServerFixture implements AutoCloseable {
         writes(),
         readIndexBarrier,
         new SnapshotPins(store::replacedBytes, QUOTA_BYTES),
+        new SpillDirectory(spillDirectory, 1 << 30, () -> diskReserveBytes),
         loops(),
         new ServiceContext.Pools(
             threads, bulkReads, threads, threads, threads, threads, backups, Runnable::run),

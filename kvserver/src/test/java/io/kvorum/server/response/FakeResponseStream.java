@@ -6,7 +6,6 @@ import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.admission.MemoryLedger;
-import io.kvorum.server.admission.Purpose;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import java.nio.ByteBuffer;
@@ -117,8 +116,7 @@ public final class FakeResponseStream extends ResponseStream {
 
   public void assertHoldsNoMemory() {
     assertThat(ledger.usedBytes()).isZero();
-    assertThat(ledger.reservedBytes(Purpose.RESPONSE)).isZero();
-    assertThat(ledger.waitingCount(Purpose.RESPONSE)).isZero();
+    assertThat(ledger.responses().usedBytes()).isZero();
     assertThat(account.isPinning()).isFalse();
   }
 }

@@ -5,8 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.server.admission.ConnectionAccount;
-import io.kvorum.server.admission.Purpose;
-import io.kvorum.server.admission.Reservation;
+import io.kvorum.server.admission.HeldMemory;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,7 +61,7 @@ class ResponseSenderTest {
 
     assertThat(source.reads).isOne();
     assertThat(stream.sender.isReady()).isFalse();
-    assertThat(stream.ledger.reservedBytes(Purpose.RESPONSE)).isBetween((long) MIB, MIB + 1_000L);
+    assertThat(stream.ledger.responses().usedBytes()).isBetween((long) MIB, MIB + 1_000L);
   }
 
   /// A later task would hide a round of the event loop from the throttle of writes.
@@ -97,14 +96,14 @@ class ResponseSenderTest {
 
   @Test
   void noMemoryIsSpare_messageIsSentInSmallPiecesWithoutWaiting() {
-    Reservation all = stream.account().reserve(Purpose.RESPONSE, 8 * MIB, () -> {}, () -> {});
+    HeldMemory all = HeldMemory.leaving(stream.ledger, 0);
     BytesSource source = new BytesSource(MIB, 1);
 
     stream.sender.send(source);
 
     assertThat(stream.unreadBytes()).isEqualTo(Piece.PREFIX_BYTES + Piece.MIN_BYTES);
     assertThat(stream.readMessages()).containsExactly(source.message);
-    all.release();
+    all.close();
     stream.assertHoldsNoMemory();
   }
 
@@ -144,18 +143,6 @@ class ResponseSenderTest {
     assertThat(stream.closedWith).isEmpty();
     assertThat(stream.abortedWith.orElseThrow().getDescription())
         .startsWith("kvorum: the request took effect");
-    stream.assertHoldsNoMemory();
-  }
-
-  @Test
-  void callEndsWhileAPieceWaitsForMemory_leavesTheQueue() {
-    Reservation all = stream.account().reserve(Purpose.RESPONSE, 8 * MIB, () -> {}, () -> {});
-    stream.sender.send(piece -> piece.reserve(MIB).thenApply(_ -> false));
-    assertThat(stream.ledger.waitingCount(Purpose.RESPONSE)).isOne();
-
-    stream.sender.close();
-    all.release();
-
     stream.assertHoldsNoMemory();
   }
 

@@ -157,7 +157,9 @@ public final class BackupInspector implements AutoCloseable {
     try (ReadTxn txn = store.read()) {
       ResponseHeader header =
           ResponseHeader.newBuilder().setRevision(txn.currentRevision()).build();
-      StoreScan.View view = new StoreScan.View(txn, List.of(scan.range()), header, resolver(txn));
+      StoreScan.View view =
+          new StoreScan.View(
+              txn, List.of(scan.range()), header, resolver(txn), StoreScan.TARGET_RESPONSE_BYTES);
       while (true) {
         StoreScan.Step<T> step = scan.next(view);
         step.response().ifPresent(consumer);

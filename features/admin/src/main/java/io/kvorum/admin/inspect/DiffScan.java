@@ -40,11 +40,6 @@ final class DiffScan implements StoreScan<DiffResponse> {
   }
 
   @Override
-  public long maxResponseBytes() {
-    return StoreScan.super.maxResponseBytes() + 2 * formatter.maxContentBytes();
-  }
-
-  @Override
   public long retainedBytes() {
     return keys.heapBytes();
   }
@@ -67,7 +62,7 @@ final class DiffScan implements StoreScan<DiffResponse> {
         view.restrictedTo(selection.ranges()),
         interval.after(),
         key ->
-            (selection.changesOf(key, interval).isEmpty() || compare(key, response))
+            (selection.changesOf(key, interval).isEmpty() || compare(key, view, response))
                 && selection.continuesStep());
     boolean isLast = keys.isDone() || response.getMore();
     return new Step<>(
@@ -78,7 +73,7 @@ final class DiffScan implements StoreScan<DiffResponse> {
   }
 
   /// Adds the key's difference, if any, and returns whether there is room for another.
-  private boolean compare(VersionChain key, DiffResponse.Builder response) {
+  private boolean compare(VersionChain key, View view, DiffResponse.Builder response) {
     Optional<StoredVersion> first = key.at(from.getRevision());
     Optional<StoredVersion> second = key.at(to.getRevision());
     if (ChangedKeys.isSame(first, second)) {
@@ -95,6 +90,6 @@ final class DiffScan implements StoreScan<DiffResponse> {
     response.addDifferences(built);
     differenceCount++;
     responseBytes += built.getSerializedSize();
-    return responseBytes < TARGET_RESPONSE_BYTES;
+    return responseBytes < view.targetBytes();
   }
 }

@@ -39,11 +39,6 @@ final class HistoryScan implements StoreScan<HistoryResponse> {
   }
 
   @Override
-  public long maxResponseBytes() {
-    return StoreScan.super.maxResponseBytes() + formatter.maxContentBytes();
-  }
-
-  @Override
   public Step<HistoryResponse> next(View view) {
     if (end == null) {
       if (request.getSince().getSelectorCase() != SelectorCase.SELECTOR_NOT_SET) {
@@ -97,6 +92,6 @@ final class HistoryScan implements StoreScan<HistoryResponse> {
     response.addChanges(built);
     changeCount++;
     responseBytes += built.getSerializedSize();
-    return responseBytes < TARGET_RESPONSE_BYTES;
+    return responseBytes < view.targetBytes();
   }
 }

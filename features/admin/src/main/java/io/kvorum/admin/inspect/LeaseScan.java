@@ -72,7 +72,7 @@ final class LeaseScan implements StoreScan<LeasesResponse> {
     if (!key.isEmpty()) {
       addKey(current, key, view);
     }
-    return !isDone && responseBytes < TARGET_RESPONSE_BYTES;
+    return !isDone && responseBytes < view.targetBytes();
   }
 
   private void addKey(LeaseInfo.Builder lease, ByteString key, View view) {

@@ -53,11 +53,6 @@ final class RollbackQueue {
     lastBatchBytes += bytes;
   }
 
-  /// Returns the memory to reserve for the first transaction.
-  long nextBatchBytes() {
-    return batches.isEmpty() ? 0 : maxBytes;
-  }
-
   long heapBytes() {
     return batches.stream()
         .flatMap(List::stream)

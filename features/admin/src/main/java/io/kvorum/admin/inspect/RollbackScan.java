@@ -100,12 +100,6 @@ final class RollbackScan implements StoreScan<RollbackResponse> {
     return selection.span();
   }
 
-  /// Includes the next transaction, which stays in memory until the response is sent.
-  @Override
-  public long maxResponseBytes() {
-    return StoreScan.super.maxResponseBytes() + queue.nextBatchBytes();
-  }
-
   @Override
   public long retainedBytes() {
     return keys.heapBytes()

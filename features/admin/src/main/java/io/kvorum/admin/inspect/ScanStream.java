@@ -15,22 +15,16 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 
-/// Produces the responses of a [StoreScan] (decision 26). For each piece, it waits for memory, runs
-/// a step on the bulk pool, and commits that on the event loop.
+/// Produces the responses of a [StoreScan] (decision 26). For each piece, it runs a step on the
+/// bulk pool, which stops at the size that the piece has room for, and commits that on the event
+/// loop.
 ///
 /// The caller is authenticated once, so the scan survives the expiry of its token, but each step
 /// checks its permissions again. Confined to the call's event loop, except for [#runStep].
 final class ScanStream<T extends MessageLite> implements ResponseSource {
-  /// The number of keys of the maximum size for which a step reserves memory, in addition to its
-  /// response. They are the last item of the response, the position at which to resume, and the end
-  /// of a page. The reservation covers them until the step has returned to the event loop, where
-  /// they can be charged to the client.
-  private static final int EXTRA_KEYS_PER_STEP = 3;
-
   private final ServiceContext context;
   private final Function<ReadTxn, RevisionResolver> resolvers;
   private final StoreScan<T> scan;
-  private final long extraKeyBytes;
   private final Executor loop;
   private final Context credentials;
   private final CallAccount account = CallAccount.current();
@@ -39,14 +33,10 @@ final class ScanStream<T extends MessageLite> implements ResponseSource {
 
   /// Must be called from the call's handler.
   ScanStream(
-      ServiceContext context,
-      Function<ReadTxn, RevisionResolver> resolvers,
-      StoreScan<T> scan,
-      int maxKeyBytes) {
+      ServiceContext context, Function<ReadTxn, RevisionResolver> resolvers, StoreScan<T> scan) {
     this.context = context;
     this.resolvers = resolvers;
     this.scan = scan;
-    this.extraKeyBytes = (long) EXTRA_KEYS_PER_STEP * maxKeyBytes;
     this.loop = context.loops().current();
     this.credentials = context.access().longLivedContext();
   }
@@ -62,21 +52,26 @@ final class ScanStream<T extends MessageLite> implements ResponseSource {
     return true;
   }
 
-  /// A response is briefly in memory twice: as objects, and encoded.
+  /// The last item of a response can exceed the piece's room. If no memory is spare for it then, it
+  /// is charged to the client.
   @Override
   public CompletableFuture<Boolean> read(Piece piece) {
-    return piece
-        .reserve(2 * scan.maxResponseBytes() + extraKeyBytes)
-        .thenCompose(
-            granted -> ReadTask.submit(credentials, context.pools().bulkReads(), this::runStep))
+    return ReadTask.submit(
+            credentials,
+            context.pools().bulkReads(),
+            () -> runStep(piece.room(StoreScan.TARGET_RESPONSE_BYTES)))
         .thenComposeAsync(this::commit, loop)
         .thenApply(step -> {
-          step.response().ifPresent(piece::add);
+          step.response()
+              .ifPresent(response -> {
+                var unused = piece.room(response.getSerializedSize());
+                piece.add(response);
+              });
           return !step.isLast();
         });
   }
 
-  private StoreScan.Step<T> runStep() {
+  private StoreScan.Step<T> runStep(long targetBytes) {
     checkOpen();
     try (ReadTxn txn = context.access().pinHistory()) {
       RevisionResolver resolver = resolvers.apply(txn);
@@ -86,7 +81,8 @@ final class ScanStream<T extends MessageLite> implements ResponseSource {
                 txn,
                 context.access().readableParts(txn, scan.range()),
                 context.headers().at(txn.currentRevision()),
-                resolver));
+                resolver,
+                targetBytes));
       } catch (RevisionOutOfRangeException e) {
         throw resolver.unavailable(e.requestedRevision());
       }

@@ -92,7 +92,7 @@ final class SearchScan implements StoreScan<SearchResponse> {
               .flatMap(version -> match(compiled, version))
               .ifPresent(match -> add(match, response));
           return !response.getMore()
-              && responseBytes < TARGET_RESPONSE_BYTES
+              && responseBytes < view.targetBytes()
               && nanoClock.getAsLong() - startNanos < STEP_TIME.toNanos();
         });
     // A compaction past the revision removes the keys that have since been deleted. The step would

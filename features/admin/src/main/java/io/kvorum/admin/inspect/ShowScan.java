@@ -25,11 +25,6 @@ final class ShowScan implements StoreScan<ShowResponse> {
   }
 
   @Override
-  public long maxResponseBytes() {
-    return formatter.maxContentBytes();
-  }
-
-  @Override
   public Step<ShowResponse> next(View view) {
     long revision = view.resolver().resolve(request.getAt());
     ShowResponse.Builder response =

@@ -183,7 +183,7 @@ public final class StoreInspector {
 
   <T extends MessageLite> void start(StoreScan<T> scan, StreamObserver<T> observer, T placeholder) {
     Reply<T> reply = Reply.to(observer);
-    ScanStream<T> stream = new ScanStream<>(context, this::resolver, scan, sizes.requestBytes());
+    ScanStream<T> stream = new ScanStream<>(context, this::resolver, scan);
     if (stream.tryChargeState()) {
       context.reads().runLinearizable(reply, () -> reply.send(stream, placeholder));
     } else {

@@ -23,18 +23,13 @@ import java.util.function.Consumer;
 ///
 /// @param <T> the response type
 interface StoreScan<T> {
-  /// A step ends once its response reaches this size. A much smaller size would multiply the
-  /// handoffs between the pool and the event loop. A much larger one would increase the memory that
-  /// every running scan reserves.
+  /// A step ends once its response reaches this size, or [less][View#targetBytes]. A much smaller
+  /// size would multiply the handoffs between the pool and the event loop. A much larger one would
+  /// increase the memory that every running scan holds.
   int TARGET_RESPONSE_BYTES = 256 << 10;
 
   /// The keys that the scan covers. Never empty.
   KeyRange range();
-
-  /// The memory to reserve for a response, whose last item can exceed the target size.
-  default long maxResponseBytes() {
-    return 2L * TARGET_RESPONSE_BYTES;
-  }
 
   /// Returns the heap that the scan currently keeps between steps, whose peak is charged to the
   /// client. The figure must include every stored key that the scan holds, because a single key can
@@ -71,8 +66,13 @@ interface StoreScan<T> {
   /// The state that one step reads. It is valid only during that step.
   ///
   /// @param readable the parts of the scan's range that the caller may currently read, in key order
+  /// @param targetBytes the size at which a response with values ends
   record View(
-      ReadTxn txn, List<KeyRange> readable, ResponseHeader header, RevisionResolver resolver) {
+      ReadTxn txn,
+      List<KeyRange> readable,
+      ResponseHeader header,
+      RevisionResolver resolver,
+      long targetBytes) {
     boolean isReadable(ByteString key) {
       return readable.stream().anyMatch(part -> part.contains(key));
     }
@@ -86,7 +86,7 @@ interface StoreScan<T> {
               .flatMap(range -> readable.stream().map(range::intersect))
               .filter(part -> !part.isEmpty())
               .toList();
-      return new View(txn, parts, header, resolver);
+      return new View(txn, parts, header, resolver, targetBytes);
     }
 
     /// Returns the number and size of the readable keys at the current revision.

@@ -37,10 +37,6 @@ final class ValueFormatter {
     this.revealsSecrets = options.getRevealSecrets();
   }
 
-  long maxContentBytes() {
-    return maxContentBytes;
-  }
-
   /// Formats a put. If no content is wanted, reports only the size, without loading the value.
   KeyVersion format(StoredVersion version) {
     return maxContentBytes == 0

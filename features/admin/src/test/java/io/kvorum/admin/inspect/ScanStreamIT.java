@@ -19,11 +19,11 @@ import io.kvorum.proto.admin.ListResponse;
 import io.kvorum.replica.auth.AuthRecords;
 import io.kvorum.replica.kv.TxnPath.Step;
 import io.kvorum.server.admission.CallAccount;
-import io.kvorum.server.admission.Purpose;
-import io.kvorum.server.admission.Reservation;
+import io.kvorum.server.admission.HeldMemory;
 import io.kvorum.server.pipeline.ApiServerFixture;
 import io.kvorum.server.pipeline.Calls;
 import io.kvorum.server.pipeline.ServiceContext;
+import io.kvorum.server.response.Piece;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
@@ -51,6 +51,7 @@ class ScanStreamIT {
   private volatile Optional<ListResponse> response = Optional.empty();
   private volatile List<KeyRange> readable = List.of();
   private volatile long retainedBytes;
+  private volatile long targetBytes;
   private volatile Runnable stepAction = () -> {};
   private final CompletableFuture<CallAccount> account = new CompletableFuture<>();
   private ApiServerFixture fixture;
@@ -70,6 +71,7 @@ class ScanStreamIT {
     public Step<ListResponse> next(View view) {
       stepAccounts.add(CallAccount.current());
       readable = view.readable();
+      targetBytes = view.targetBytes();
       steps.incrementAndGet();
       stepAction.run();
       return new Step<>(response, false);
@@ -176,15 +178,15 @@ class ScanStreamIT {
   }
 
   @Test
-  void heapForResponses_isExhausted_scanWaitsForIt() throws Exception {
-    Reservation allHeap = fixture.reserveAll();
+  void othersHoldAllMemory_scan_runsInSmallSteps() throws Exception {
+    try (HeldMemory _ = fixture.reserveAll()) {
+      var _ = startScan();
 
-    var _ = startScan();
+      Calls.await(() -> steps.get() > 0);
 
-    Calls.await(() -> fixture.ledger().waitingCount(Purpose.RESPONSE) == 1 || steps.get() > 0);
-    assertThat(steps.get()).isZero();
-    allHeap.release();
-    Calls.await(() -> steps.get() > 0);
+      assertThat(targetBytes).isEqualTo(Piece.MIN_BYTES);
+    }
+    Calls.await(() -> targetBytes == StoreScan.TARGET_RESPONSE_BYTES);
   }
 
   @Test

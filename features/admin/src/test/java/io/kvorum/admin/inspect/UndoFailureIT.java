@@ -36,7 +36,6 @@ import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.replica.command.Rejection;
 import io.kvorum.replica.proposal.ProposalFailure;
 import io.kvorum.replica.proposal.ProposalTracker;
-import io.kvorum.server.admission.Purpose;
 import io.kvorum.server.pipeline.ApiServerFixture;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -223,7 +222,7 @@ class UndoFailureIT {
       var _ = call.call(() -> client.admin().rollback(request.build()).next());
       inFlight.join();
     }
-    await().until(() -> server.ledger().reservedBytes(Purpose.RESPONSE) == 0);
+    await().until(() -> server.ledger().responses().usedBytes() == 0);
     server.applyBeforeReads =
         () -> {
           server.applyBeforeReads = () -> {};

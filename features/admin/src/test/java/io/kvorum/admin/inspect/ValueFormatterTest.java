@@ -93,7 +93,8 @@ class ValueFormatterTest {
   @Test
   void maxBytes_outOfBounds_isRejectedOrCapped() {
     assertThatThrownBy(() -> formatter(-1, false)).hasMessageStartingWith("INVALID_ARGUMENT");
-    assertThat(MASKING.maxContentBytes()).isEqualTo(2 << 20);
+    assertThat(format(MASKING, ByteString.copyFrom(new byte[3 << 20])).getContent().size())
+        .isEqualTo(2 << 20);
   }
 
   @Test

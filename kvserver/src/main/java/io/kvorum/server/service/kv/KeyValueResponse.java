@@ -3,7 +3,6 @@ package io.kvorum.server.service.kv;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
-import com.google.protobuf.WireFormat;
 import io.kvorum.mvcc.RangeCursor.Preview;
 import io.kvorum.mvcc.StoredKeyValue;
 import io.kvorum.proto.etcd.DeleteRangeResponse;
@@ -15,8 +14,6 @@ import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.replica.kv.RangeConverter;
 import io.kvorum.server.response.Encoder;
 import io.kvorum.server.response.Piece;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,18 +27,13 @@ import org.jspecify.annotations.Nullable;
 /// each of its operations. Measuring reads these in order, and encodes them into the first piece
 /// until that has no more room. From then on, it only adds up their sizes.
 ///
-/// A sorted range keeps its rows on the heap, and a transaction can have thousands of them. So only
-/// the range that is being read keeps its rows, and the response needs the memory of its largest. A
-/// range that the first piece has no room for is sorted again when its turn comes.
+/// A sorted range keeps its rows, and a transaction can have thousands of them. So only the range
+/// that is being read does. One that the first piece has no room for is sorted again when its turn
+/// comes.
 final class KeyValueResponse implements PinnedRead.Plan {
-  /// Holds all but the largest pages. Much more would let a few slow readers of long lists take all
-  /// of the spare memory.
-  private static final int MAX_AHEAD_BYTES = 16 << 20;
-
   private final MessageLite outline;
   private final NavigableMap<Integer, Measurement> operations = new TreeMap<>();
   private final Runnable checkOpen;
-  private long aheadBytes;
   private boolean isPieceFull;
   private int operationIndex;
 
@@ -53,27 +45,19 @@ final class KeyValueResponse implements PinnedRead.Plan {
   }
 
   @Override
-  public long heapBytes(long limitBytes) {
-    long bytes = 0;
-    for (Measurement operation : operations.values()) {
-      bytes = Math.max(bytes, operation.rows.heapBytes(limitBytes / 4, checkOpen));
-      if (hasSeveralRanges() || bytes > PinnedRead.SMALL_HEAP_BYTES) { // it has no memory yet
-        operation.rows.release();
-      }
-    }
-    return bytes;
-  }
-
-  private boolean hasSeveralRanges() {
-    return operations.size() > 1;
-  }
-
-  @Override
   public SegmentedMessage measure(Piece first) {
+    return new SegmentedMessage(layOut(first), rowCount());
+  }
+
+  /// Measures the response, and returns its segments.
+  List<Segment> layOut(Piece first) {
     operationIndex = 0;
-    List<Segment> segments = layOut(outline, first);
-    return new SegmentedMessage(
-        segments, operations.values().stream().mapToLong(it -> it.rowCount).sum());
+    return layOut(outline, first);
+  }
+
+  /// Returns the number of key-values that have been measured.
+  long rowCount() {
+    return operations.values().stream().mapToLong(it -> it.rowCount).sum();
   }
 
   /// Returns the segments of a message, with its fields in order. The recursion is bounded, because
@@ -81,7 +65,7 @@ final class KeyValueResponse implements PinnedRead.Plan {
   private List<Segment> layOut(MessageLite message, Piece first) {
     List<Segment> segments = new ArrayList<>();
     if (message instanceof TxnResponse txn) {
-      segments.add(fixed(txn.toBuilder().clearResponses().build()));
+      segments.add(Segment.Fixed.of(txn.toBuilder().clearResponses().build()));
       for (ResponseOp operation : txn.getResponsesList()) {
         List<Segment> nested = layOut(responseOf(operation), first);
         segments.add(operationPrefix(operation, SegmentedMessage.lengthOf(nested)));
@@ -89,22 +73,18 @@ final class KeyValueResponse implements PinnedRead.Plan {
       }
       return segments;
     }
-    segments.add(fixed(message));
+    segments.add(Segment.Fixed.of(message));
     Measurement operation = operations.get(operationIndex++);
     if (operation != null) {
       segments.addAll(operation.measure(keyValuesField(message), first));
       if (message instanceof RangeResponse) {
-        segments.add(fixed(operation.totals()));
+        segments.add(Segment.Fixed.of(operation.totals()));
       }
-      if (hasSeveralRanges()) {
+      if (operations.size() > 1 || operation.unencodedRows == 0) {
         operation.rows.release();
       }
     }
     return segments;
-  }
-
-  private static Segment fixed(MessageLite fields) {
-    return new Segment.Fixed(fields.toByteString());
   }
 
   private static int keyValuesField(MessageLite response) {
@@ -129,25 +109,12 @@ final class KeyValueResponse implements PinnedRead.Plan {
   /// Returns the tags and lengths that enclose the response to an operation of a transaction.
   private static Segment operationPrefix(ResponseOp operation, int length) {
     int field = operation.getResponseCase().getNumber();
-    ByteString.Output bytes = ByteString.newOutput(16);
-    CodedOutputStream out = CodedOutputStream.newInstance(bytes, 16);
-    try {
-      out.writeTag(TxnResponse.RESPONSES_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-      if (field == 0) {
-        out.writeUInt32NoTag(0);
-      } else {
-        out.writeUInt32NoTag(
-            CodedOutputStream.computeTagSize(field)
-                + CodedOutputStream.computeUInt32SizeNoTag(length)
-                + length);
-        out.writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-        out.writeUInt32NoTag(length);
-      }
-      out.flush();
-    } catch (IOException e) {
-      throw new UncheckedIOException("unexpected I/O error writing to a byte array", e);
-    }
-    return new Segment.Fixed(bytes.toByteString());
+    ByteString inner = field == 0 ? ByteString.EMPTY : Segment.Fixed.prefix(field, length).bytes();
+    int outerLength = field == 0 ? 0 : inner.size() + length;
+    return new Segment.Fixed(
+        Segment.Fixed.prefix(TxnResponse.RESPONSES_FIELD_NUMBER, outerLength)
+            .bytes()
+            .concat(inner));
   }
 
   /// The progress of measuring one operation's key-values, which survives an exceeded read limit.
@@ -197,7 +164,7 @@ final class KeyValueResponse implements PinnedRead.Plan {
         kvs.add(RangeConverter.toProto(kv));
         length += CodedOutputStream.computeMessageSize(field, kvs.getLast());
       }
-      isPieceFull = aheadBytes + length > MAX_AHEAD_BYTES || first.room(length) < length;
+      isPieceFull = !first.canEncodeAhead(length);
       if (isPieceFull) {
         chunk.forEach(kv -> skip(new Preview(kv, 0)));
       } else if (length > 0) {
@@ -208,7 +175,6 @@ final class KeyValueResponse implements PinnedRead.Plan {
               }
             };
         segments.add(new Segment.Ahead(first.encodeAhead(length, encoder), length));
-        aheadBytes += length;
         bytes += length;
       }
       return chunk.size();

@@ -102,21 +102,24 @@ final class KvReadHandler {
   }
 
   private PinnedRead.Planner plan(RangeRequest request) {
-    return (txn, checkOpen) ->
+    return (txn, scope) ->
         new KeyValueResponse(
             RangeResponse.newBuilder()
                 .setHeader(context.headers().at(txn.currentRevision()))
                 .build(),
-            Map.of(0, RangeRows.of(txn.at(request.getRevision()), RangeConverter.toQuery(request))),
-            checkOpen);
+            Map.of(
+                0,
+                RangeRows.of(
+                    txn.at(request.getRevision()), RangeConverter.toQuery(request), scope)),
+            scope.checkOpen());
   }
 
   /// Serves a transaction that is [read-only][ReadOnlyTxn#isReadOnly].
   void txn(TxnRequest request, Reply<TxnResponse> reply) {
     PinnedRead.Planner planner =
-        (txn, checkOpen) ->
+        (txn, scope) ->
             ReadOnlyTxn.plan(
-                request, txn, context.headers().at(txn.currentRevision()), checkOpen, rangeCounter);
+                request, txn, context.headers().at(txn.currentRevision()), scope, rangeCounter);
     whenReadable(
         ReadOnlyTxn.isSerializable(request),
         reply,
@@ -135,12 +138,13 @@ final class KvReadHandler {
       return;
     }
     PinnedRead.Planner planner =
-        (txn, checkOpen) -> {
+        (txn, scope) -> {
           Map<Integer, RangeRows> ranges = new TreeMap<>();
           for (DeferredRead read : reads) {
-            ranges.put(read.operationIndex(), RangeRows.of(txn.before(read.end()), read.query()));
+            ranges.put(
+                read.operationIndex(), RangeRows.of(txn.before(read.end()), read.query(), scope));
           }
-          return new KeyValueResponse(response, ranges, checkOpen);
+          return new KeyValueResponse(response, ranges, scope.checkOpen());
         };
     reply.send(PinnedRead.start(context, context.access()::pinUnchecked, planner), response);
   }

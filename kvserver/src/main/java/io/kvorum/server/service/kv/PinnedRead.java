@@ -4,10 +4,7 @@ import io.grpc.Context;
 import io.grpc.Status;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.rocks.ReadLimit;
-import io.kvorum.server.admission.Purpose;
-import io.kvorum.server.admission.Reservation;
 import io.kvorum.server.admission.SnapshotPins;
-import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.ReadTask;
 import io.kvorum.server.pipeline.ServiceContext;
 import io.kvorum.server.response.Piece;
@@ -36,19 +33,12 @@ final class PinnedRead implements ResponseSource {
   private static final ReadLimit SMALL_READ_LIMIT =
       new ReadLimit(ReadLimit.Tier.DISK, 3_000, 512 << 10, 256);
 
-  /// A response that takes up to this much heap to build does not wait for it.
-  static final int SMALL_HEAP_BYTES = 32 << 10;
-
   /// The heap that only this call's snapshot keeps.
   private static final int SNAPSHOT_BYTES = 4 << 10;
 
-  /// How to build a response. If a method exceeds the snapshot's [ReadLimit], it is called again.
+  /// How to build a response. If it exceeds the snapshot's [ReadLimit], it is called again.
+  @FunctionalInterface
   interface Plan {
-    /// Returns the heap that the response needs until it has been sent.
-    ///
-    /// @param limitBytes the most that it can get
-    long heapBytes(long limitBytes);
-
     /// Measures the response, and can encode its start ahead into the first piece.
     SegmentedMessage measure(Piece first);
   }
@@ -56,9 +46,7 @@ final class PinnedRead implements ResponseSource {
   @FunctionalInterface
   interface Planner {
     /// Decides what to read from the snapshot.
-    ///
-    /// @param checkOpen throws if the call has ended. A long read must run it regularly
-    Plan plan(ReadTxn txn, Runnable checkOpen);
+    Plan plan(ReadTxn txn, ReadScope scope);
   }
 
   private final Context call = Context.current();
@@ -66,22 +54,22 @@ final class PinnedRead implements ResponseSource {
   private final ServiceContext context;
   private final Supplier<ReadTxn> snapshots;
   private final Planner planner;
+  private final SortSpace sortSpace;
   private final AtomicInteger users = new AtomicInteger(1); // the sender, and a running step
   private volatile boolean isClosed;
-  private volatile @Nullable Reservation heap;
 
   // Only the current step uses these, and then whoever is the last user.
   private @Nullable ReadTxn txn;
   private SnapshotPins.@Nullable Pin pin;
   private @Nullable Plan plan;
   private @Nullable SegmentedMessage message;
-  private long heapBytes = -1; // until it is known
   private long chargedBytes;
 
   private PinnedRead(ServiceContext context, Supplier<ReadTxn> snapshots, Planner planner) {
     this.context = context;
     this.snapshots = snapshots;
     this.planner = planner;
+    this.sortSpace = new SortSpace(stream.account(), context.spills());
   }
 
   /// Returns a read whose first step pins a snapshot, so that it holds none while that is queued.
@@ -108,19 +96,10 @@ final class PinnedRead implements ResponseSource {
     ReadTxn snapshot = txn == null ? snapshots.get() : txn;
     txn = snapshot;
     limit.ifPresentOrElse(snapshot::setLimit, snapshot::clearLimit);
-    Supplier<CompletableFuture<Boolean>> continuation =
-        () -> step(context.pools().bulkReads(), () -> begin(first, Optional.empty()));
     try {
-      Plan planned = plan == null ? planner.plan(snapshot, this::checkOpen) : plan;
+      Plan planned =
+          plan == null ? planner.plan(snapshot, new ReadScope(this::checkOpen, sortSpace)) : plan;
       plan = planned;
-      if (heapBytes < 0) {
-        heapBytes = planned.heapBytes(stream.account().reservableBytes(Purpose.RESPONSE));
-        CompletableFuture<Void> reserved = reserveHeap();
-        if (!reserved.isDone()) {
-          hold(0);
-          return reserved.thenCompose(granted -> continuation.get());
-        }
-      }
       SegmentedMessage measured = planned.measure(first);
       message = measured;
       plan = null;
@@ -129,30 +108,14 @@ final class PinnedRead implements ResponseSource {
     } catch (ReadLimit.ExceededException e) {
       first.trim();
       hold(0);
-      return continuation.get();
+      return step(context.pools().bulkReads(), () -> begin(first, Optional.empty()));
     }
-  }
-
-  private CompletableFuture<Void> reserveHeap() {
-    if (heapBytes <= SMALL_HEAP_BYTES) {
-      return CompletableFuture.completedFuture(null);
-    }
-    long limitBytes = stream.account().reservableBytes(Purpose.RESPONSE);
-    if (heapBytes > limitBytes) {
-      throw GrpcErrors.exceedsReadBudget(heapBytes, limitBytes).asRuntimeException();
-    }
-    CompletableFuture<Void> granted = new CompletableFuture<>();
-    heap =
-        stream
-            .account()
-            .reserve(Purpose.RESPONSE, heapBytes, () -> granted.complete(null), stream::preempt);
-    return granted;
   }
 
   private CompletableFuture<Boolean> fill(Piece piece, SegmentedMessage response) {
     boolean hasMore = response.writeNextTo(piece);
     if (hasMore) {
-      hold(response.heapBytes() + (heap == null ? heapBytes + response.fixedBytes() : 0));
+      hold(response.heapBytes() + (sortSpace.holdsSpareMemory() ? 0 : response.fixedBytes()));
     }
     return CompletableFuture.completedFuture(hasMore);
   }
@@ -211,8 +174,7 @@ final class PinnedRead implements ResponseSource {
     if (pin != null) {
       pin.release();
     }
-    if (heap != null) {
-      heap.release();
-    }
+    sortSpace.clear();
+    stream.account().charge(-chargedBytes);
   }
 }

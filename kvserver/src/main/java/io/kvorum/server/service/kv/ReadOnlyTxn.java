@@ -51,8 +51,9 @@ final class ReadOnlyTxn {
       TxnRequest request,
       ReadTxn txn,
       ResponseHeader header,
-      Runnable checkOpen,
+      ReadScope scope,
       IntConsumer rangeCounter) {
+    Runnable checkOpen = scope.checkOpen();
     TxnPath path = TxnPath.select(request, TxnCompareEvaluator.at(txn.at(0), request, checkOpen));
     ResponseOp emptyRange =
         ResponseOp.newBuilder()
@@ -66,7 +67,7 @@ final class ReadOnlyTxn {
     for (Step step : path.steps()) {
       switch (step) {
         case Step.Execute(var operation) -> {
-          ranges.put(ranges.size(), rowsOf(operation.getRequestRange(), txn));
+          ranges.put(ranges.size(), rowsOf(operation.getRequestRange(), txn, scope));
           open.element().addResponses(emptyRange);
         }
         case Step.Enter(var succeeded) ->
@@ -85,11 +86,11 @@ final class ReadOnlyTxn {
   }
 
   /// Unlike a standalone range request, this rejects a negative revision below the compacted one.
-  private static RangeRows rowsOf(RangeRequest request, ReadTxn txn) {
+  private static RangeRows rowsOf(RangeRequest request, ReadTxn txn, ReadScope scope) {
     long revision = request.getRevision();
     if (revision < 0 && revision < txn.compactedRevision()) {
       throw GrpcErrors.COMPACTED.asRuntimeException();
     }
-    return RangeRows.of(txn.at(revision), RangeConverter.toQuery(request));
+    return RangeRows.of(txn.at(revision), RangeConverter.toQuery(request), scope);
   }
 }

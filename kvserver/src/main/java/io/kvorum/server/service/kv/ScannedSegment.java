@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 /// A write can end anywhere, even within a value. Nothing that has been read is kept for the next
 /// one, which starts at the same key again and skips the bytes that were already written. Not
 /// thread-safe.
-final class ScannedSegment implements Segment {
+final class ScannedSegment implements Segment.Streamed {
   private final long sizeBytes;
   private final int fieldNumber;
   private final RangeRows rows;
@@ -42,13 +42,20 @@ final class ScannedSegment implements Segment {
     return sizeBytes;
   }
 
-  /// Returns the size of the key at which the rows will continue.
-  int keyBytes() {
+  @Override
+  public int heapBytes() {
     return keyBytes;
   }
 
-  /// Writes the bytes in `[from, to)`. Each call must start where the previous one has ended.
-  void writeTo(CodedOutputStream out, long from, long to) throws IOException {
+  @Override
+  public void writeTo(CodedOutputStream out, long from, long to) throws IOException {
+    writeRows(out, from, to);
+    if (to == sizeBytes) {
+      rows.release();
+    }
+  }
+
+  private void writeRows(CodedOutputStream out, long from, long to) throws IOException {
     if (key != null) {
       rows.rewindTo(index, key);
       key = null;

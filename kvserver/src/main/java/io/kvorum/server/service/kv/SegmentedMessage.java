@@ -23,7 +23,7 @@ final class SegmentedMessage {
   private long segmentOffset; // how much of the first segment has been written
   private boolean hasBegun;
 
-  /// @param segments no [Segment.Ahead] may follow a [ScannedSegment]
+  /// @param segments no [Segment.Ahead] may follow a [Segment.Streamed]
   /// @param keyValues how many the segments have in all
   SegmentedMessage(List<Segment> segments, long keyValues) {
     this.keyValues = keyValues;
@@ -53,7 +53,7 @@ final class SegmentedMessage {
   /// Estimates the other heap that this keeps between two pieces.
   long heapBytes() {
     return (long) segments.size() * SEGMENT_HEAP_BYTES
-        + (segments.peek() instanceof ScannedSegment current ? current.keyBytes() : 0);
+        + (segments.peek() instanceof Segment.Streamed current ? current.heapBytes() : 0);
   }
 
   /// Writes as much as the piece has room for, and returns whether any bytes remain.
@@ -102,7 +102,7 @@ final class SegmentedMessage {
       if (segment instanceof Segment.Fixed(var bytes)) {
         out.writeRawBytes(bytes.substring((int) segmentOffset, (int) end));
       } else {
-        ((ScannedSegment) segment).writeTo(out, segmentOffset, end);
+        ((Segment.Streamed) segment).writeTo(out, segmentOffset, end);
       }
       remaining -= end - segmentOffset;
       segmentOffset = end;

@@ -1,10 +1,9 @@
 package io.kvorum.server.service.kv;
 
-import com.google.protobuf.ByteString;
-import com.google.protobuf.CodedOutputStream;
 import io.kvorum.lease.LeaseId;
 import io.kvorum.mvcc.LeaseRecord;
 import io.kvorum.mvcc.ReadTxn;
+import io.kvorum.mvcc.sort.ExternalSorter;
 import io.kvorum.proto.etcd.LeaseLeasesResponse;
 import io.kvorum.proto.etcd.LeaseStatus;
 import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
@@ -13,30 +12,24 @@ import io.kvorum.replica.auth.RequiredAccess.AccessType;
 import io.kvorum.server.pipeline.GrpcErrors;
 import io.kvorum.server.pipeline.Reply;
 import io.kvorum.server.pipeline.ServiceContext;
-import io.kvorum.server.response.Encoder;
+import io.kvorum.server.pipeline.SpillDirectory.SortedFile;
 import io.kvorum.server.response.Piece;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.LongSummaryStatistics;
-import java.util.function.Supplier;
 
 /// Lists all leases for `LeaseLeases`, and the keys of one for `LeaseTimeToLive`. There can be
 /// millions, so each listing is treated like a range read: authorized, scheduled by cost, and sent
 /// piece by piece. Thread-safe.
 public final class StoredLeases {
-  /// The most bytes that a lease takes in a response.
-  private static final int LEASE_BYTES = 13;
-
   /// The heap that a lease takes while the response is being built.
-  private static final int LEASE_HEAP_BYTES = 96;
+  private static final int LEASE_HEAP_BYTES = 110;
 
   private static final Comparator<LeaseRecord> IN_GRANT_ORDER =
       Comparator.comparingLong(LeaseRecord::generation).thenComparingLong(LeaseRecord::id);
-
-  /// The tag and length of a key in the response.
-  private static final int FRAMING_BYTES = 4;
 
   private final ServiceContext context;
 
@@ -46,84 +39,76 @@ public final class StoredLeases {
 
   /// Sends the IDs of all leases, oldest first, provided that the caller can read all their keys.
   public void sendAll(Reply<LeaseLeasesResponse> reply) {
-    reply.send(read(this::listAll), LeaseLeasesResponse.getDefaultInstance());
+    reply.send(
+        read((txn, scope) -> first -> listAll(txn, scope)),
+        LeaseLeasesResponse.getDefaultInstance());
   }
 
-  private Listing listAll(ReadTxn txn, Runnable checkOpen) {
+  private SegmentedMessage listAll(ReadTxn txn, ReadScope scope) {
     long count =
         txn.forEachLease(lease -> {
-          checkOpen.run();
+          scope.checkOpen().run();
           authorize(txn, lease.id());
         });
-    return new Listing(
-        count * (LEASE_BYTES + LEASE_HEAP_BYTES),
-        () -> {
-          var response =
-              LeaseLeasesResponse.newBuilder()
-                  .setHeader(context.headers().at(txn.currentRevision()));
-          txn.leases().stream()
-              .sorted(IN_GRANT_ORDER)
-              .forEach(lease -> response.addLeases(LeaseStatus.newBuilder().setID(lease.id())));
-          return response.build().toByteString();
-        });
+    var response =
+        LeaseLeasesResponse.newBuilder().setHeader(context.headers().at(txn.currentRevision()));
+    if (scope.sortSpace().tryHold(count * LEASE_HEAP_BYTES)) {
+      txn.leases().stream()
+          .sorted(IN_GRANT_ORDER)
+          .forEach(lease -> response.addLeases(statusOf(lease)));
+      return new SegmentedMessage(List.of(Segment.Fixed.of(response.build())), 0);
+    }
+    SortedFile leases =
+        scope.sortSpace().sort(sorter -> addLeases(txn, sorter), false, Long.MAX_VALUE);
+    return new SegmentedMessage(
+        List.of(Segment.Fixed.of(response.build()), new Segment.InFile(leases)), 0);
+  }
+
+  private static LeaseStatus statusOf(LeaseRecord lease) {
+    return LeaseStatus.newBuilder().setID(lease.id()).build();
+  }
+
+  /// Adds rows that sort [#IN_GRANT_ORDER]. Responses with one lease each add up to one with all.
+  private static void addLeases(ReadTxn txn, ExternalSorter sorter) throws IOException {
+    try {
+      var unused =
+          txn.forEachLease(lease -> {
+            ByteBuffer key = ByteBuffer.allocate(2 * Long.BYTES);
+            key.putLong(lease.generation() ^ Long.MIN_VALUE).putLong(lease.id() ^ Long.MIN_VALUE);
+            var field = LeaseLeasesResponse.newBuilder().addLeases(statusOf(lease)).build();
+            try {
+              sorter.add(key.array(), field.toByteArray());
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
   }
 
   /// Adds the lease's keys to `response` and sends it, provided that the caller can read all of
   /// them. If the lease has since been revoked, the response reports that instead.
   public void sendWithKeys(LeaseTimeToLiveResponse response, Reply<LeaseTimeToLiveResponse> reply) {
-    reply.send(read((txn, checkOpen) -> listKeys(txn, response)), response);
-  }
-
-  private Listing listKeys(ReadTxn txn, LeaseTimeToLiveResponse response) {
-    long id = response.getID();
-    authorize(txn, id);
-    if (!txn.hasLease(id)) {
-      return new Listing(
-          0, () -> response.toBuilder().setTTL(-1).clearGrantedTTL().build().toByteString());
-    }
-    LongSummaryStatistics keys = new LongSummaryStatistics();
-    txn.forEachAttachedKey(id, key -> keys.accept(key.size()));
-    return new Listing(
-        3 * (keys.getSum() + keys.getCount() * FRAMING_BYTES) / 2, // the buffer grows by half
-        () -> encodeWithKeys(txn, response));
+    reply.send(read((txn, scope) -> first -> listKeys(txn, response, first)), response);
   }
 
   /// The keys are the last field, so they can be appended without ever being objects together.
-  private static ByteString encodeWithKeys(ReadTxn txn, LeaseTimeToLiveResponse response) {
-    ByteString.Output bytes = ByteString.newOutput();
-    CodedOutputStream fields = CodedOutputStream.newInstance(bytes);
-    write(response::writeTo, fields);
-    txn.forEachAttachedKey(
-        response.getID(),
-        key ->
-            write(out -> out.writeBytes(LeaseTimeToLiveResponse.KEYS_FIELD_NUMBER, key), fields));
-    write(CodedOutputStream::flush, fields);
-    return bytes.toByteString();
-  }
-
-  private static void write(Encoder encoder, CodedOutputStream out) {
-    try {
-      encoder.writeTo(out);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
+  private SegmentedMessage listKeys(ReadTxn txn, LeaseTimeToLiveResponse response, Piece first) {
+    long id = response.getID();
+    authorize(txn, id);
+    List<Segment> segments = new ArrayList<>();
+    if (txn.hasLease(id)) {
+      segments.add(Segment.Fixed.of(response));
+      segments.addAll(LeaseKeysSegment.measure(txn, id, first));
+    } else {
+      segments.add(Segment.Fixed.of(response.toBuilder().setTTL(-1).clearGrantedTTL().build()));
     }
+    return new SegmentedMessage(segments, 0);
   }
 
   private PinnedRead read(PinnedRead.Planner planner) {
     return PinnedRead.start(context, context.access()::pinUnchecked, planner);
-  }
-
-  /// A response that is encoded whole, on the heap.
-  private record Listing(long heapBytes, Supplier<ByteString> encoder) implements PinnedRead.Plan {
-    @Override
-    public long heapBytes(long limitBytes) {
-      return heapBytes;
-    }
-
-    @Override
-    public SegmentedMessage measure(Piece first) {
-      return new SegmentedMessage(List.of(new Segment.Fixed(encoder.get())), 0);
-    }
   }
 
   private void authorize(ReadTxn txn, long leaseId) {

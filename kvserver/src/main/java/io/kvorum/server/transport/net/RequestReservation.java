@@ -1,7 +1,6 @@
 package io.kvorum.server.transport.net;
 
 import io.kvorum.server.admission.CallAccount;
-import io.kvorum.server.admission.Purpose;
 import io.kvorum.server.admission.Reservation;
 import java.util.concurrent.Executor;
 
@@ -24,7 +23,6 @@ public final class RequestReservation {
       CallAccount call, long bytes, Executor loop, Runnable onGranted, Runnable onPreempted) {
     this.reservation =
         call.reserve(
-            Purpose.REQUEST,
             bytes,
             () -> loop.execute(() -> grant(onGranted)),
             () -> loop.execute(() -> runUnlessReleased(onPreempted)));

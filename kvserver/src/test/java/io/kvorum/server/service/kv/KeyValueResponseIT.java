@@ -11,7 +11,10 @@ import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.replica.kv.RangeConverter;
+import io.kvorum.server.admission.CallAccount;
+import io.kvorum.server.admission.SparePool;
 import io.kvorum.server.pipeline.ApiServerFixture;
+import io.kvorum.server.pipeline.SpillDirectory;
 import io.kvorum.server.response.FakeResponseStream;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -33,8 +36,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Checks that a response keeps no more key-values on the heap than it has asked memory for,
-/// however many ranges it has, and whatever their options.
+/// Checks that a response keeps no more key-values on the heap than one range has, however many
+/// ranges it has, and whatever their options.
 class KeyValueResponseIT {
   private static final int KEYS = 12;
   private static final int KEY_BYTES = 1_000;
@@ -49,28 +52,34 @@ class KeyValueResponseIT {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void manyRanges_everyStep_keepsOnlyWhatItHasReserved(long seed) throws Exception {
+  void manyRanges_everyStep_keepsOnlyOneRange(long seed) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
     TxnRequest.Builder request = TxnRequest.newBuilder();
     for (int i = 0; i < RANGES; i++) {
       request.addSuccessBuilder().setRequestRange(range(random));
     }
-    try (ApiServerFixture fixture = ApiServerFixture.in(directory)) {
+    try (ApiServerFixture fixture = ApiServerFixture.in(directory.resolve("db"))) {
       for (int i = 0; i < KEYS; i++) {
         fixture.put(
             "k".repeat(KEY_BYTES - 1) + (char) ('a' + i), "v".repeat(random.nextInt(3_000)));
       }
       try (ReadTxn txn = fixture.store.read()) {
+        FakeResponseStream stream = new FakeResponseStream(0);
+        SortSpace space =
+            new SortSpace(
+                stream.account(), new SpillDirectory(fixture.spillDirectory, 1 << 20, () -> 0));
         KeyValueResponse plan =
-            ReadOnlyTxn.plan(request.build(), txn, fixture.headers.at(1), () -> {}, _ -> {});
-
-        long reservedBytes = plan.heapBytes(64 << 20);
-        assertThat(keptBytes(plan)).isLessThan(PinnedRead.SMALL_HEAP_BYTES);
-        assertThat(reservedBytes).as("the memory for one range").isLessThan(KEYS * 5_000);
+            ReadOnlyTxn.plan(
+                request.build(),
+                txn,
+                fixture.headers.at(1),
+                new ReadScope(() -> {}, space),
+                _ -> {});
 
         AtomicLong mostKeptBytes = new AtomicLong();
-        TxnResponse response = send(plan, mostKeptBytes);
-        assertThat(mostKeptBytes.get()).isLessThan(reservedBytes + PinnedRead.SMALL_HEAP_BYTES);
+        TxnResponse response = send(stream, plan, mostKeptBytes);
+        assertThat(mostKeptBytes.get()).isLessThan(KEYS * 5_000);
+        stream.assertHoldsNoMemory();
         for (int i = 0; i < RANGES; i++) {
           RangeRequest range = request.getSuccess(i).getRequestRange();
           RangeResponse expected =
@@ -94,9 +103,8 @@ class KeyValueResponseIT {
   }
 
   /// Sends the response to a client that has no spare memory, and samples what it keeps meanwhile.
-  private static TxnResponse send(KeyValueResponse plan, AtomicLong mostKeptBytes)
-      throws Exception {
-    FakeResponseStream stream = new FakeResponseStream(0);
+  private static TxnResponse send(
+      FakeResponseStream stream, KeyValueResponse plan, AtomicLong mostKeptBytes) throws Exception {
     AtomicReference<Optional<SegmentedMessage>> begun = new AtomicReference<>(Optional.empty());
     AtomicLong pieces = new AtomicLong();
     stream.sender.send(piece -> {
@@ -118,7 +126,10 @@ class KeyValueResponseIT {
     long bytes = 0;
     while (!pending.isEmpty()) {
       Object next = pending.pop();
-      if (!seen.add(next) || next instanceof ReadTxn) {
+      if (!seen.add(next)
+          || next instanceof ReadTxn
+          || next instanceof CallAccount
+          || next instanceof SparePool.Grant) {
         continue;
       }
       switch (next) {

@@ -8,7 +8,13 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.kvorum.lease.TimeToLiveResult;
+import io.kvorum.mvcc.LeaseRecord;
 import io.kvorum.proto.etcd.KVGrpc;
+import io.kvorum.proto.etcd.LeaseGrpc;
+import io.kvorum.proto.etcd.LeaseLeasesRequest;
+import io.kvorum.proto.etcd.LeaseLeasesResponse;
+import io.kvorum.proto.etcd.LeaseTimeToLiveRequest;
 import io.kvorum.proto.etcd.RangeRequest;
 import io.kvorum.proto.etcd.RangeRequest.SortOrder;
 import io.kvorum.proto.etcd.RangeRequest.SortTarget;
@@ -18,25 +24,24 @@ import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.mvcc.KeyValue;
 import io.kvorum.replica.kv.TxnRequests;
-import io.kvorum.server.admission.Purpose;
-import io.kvorum.server.admission.Reservation;
+import io.kvorum.server.admission.HeldMemory;
 import io.kvorum.server.pipeline.ApiServerFixture;
 import io.kvorum.server.pipeline.Calls;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Tests unary responses that consume much of the read budget. See also `SlowClientsIT`.
+/// Tests unary responses that need much of the memory for responses. See also `SlowClientsIT`.
 class LargeRangeIT {
   private static final int VALUE_BYTES = 64 << 10;
   private static final int KEYS = 128;
@@ -45,7 +50,7 @@ class LargeRangeIT {
   private static final RangeRequest ALL =
       RangeRequest.newBuilder().setKey(TxnRequests.ZERO).setRangeEnd(TxnRequests.ZERO).build();
 
-  /// Has to keep all of its values on the heap.
+  /// Has to keep all of its values on the heap, or else sort in a file.
   private static final RangeRequest BY_VALUE =
       ALL.toBuilder().setSortTarget(SortTarget.VALUE).build();
 
@@ -154,42 +159,90 @@ class LargeRangeIT {
   }
 
   @Test
-  void valuesToSortByExceedBudget_requested_isRejected() {
+  void valuesToSortByExceedBudget_requested_areSortedInAFile() {
     ByteString value = ByteString.copyFrom(new byte[VALUE_BYTES]);
     IntStream.range(0, 2 * KEYS).forEach(i -> fixture.put("more-" + i, value));
 
-    Status status =
-        Calls.failureOf(() -> KVGrpc.newBlockingStub(fixture.channel()).range(BY_VALUE));
+    RangeResponse response = KVGrpc.newBlockingStub(fixture.channel()).range(BY_VALUE);
 
-    assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-    assertThat(status.getDescription()).contains("exceeds the read budget of " + BUDGET_BYTES);
+    assertThat(response.equals(ExpectedResponses.expected(fixture, BY_VALUE))).isTrue();
   }
 
   @Test
-  void stalledClient_cancels_freesMemoryForNext() throws Exception {
-    StalledCall first = new StalledCall(fixture.newChannel());
-    awaitReserved(RESPONSE_BYTES);
-    Future<RangeResponse> waiting =
-        Calls.start(() -> KVGrpc.newBlockingStub(fixture.channel()).range(BY_VALUE));
-    awaitWaiting(1);
+  void neitherMemoryNorDiskIsSpare_sort_failsAloneAndLeavesNoFile() {
+    fixture.diskReserveBytes = Long.MAX_VALUE / 2;
+    try (HeldMemory _ = fixture.reserveAll()) {
+      Status status =
+          Calls.failureOf(() -> KVGrpc.newBlockingStub(fixture.channel()).range(BY_VALUE));
 
-    first.call.cancel("no longer wanted", null);
-
-    assertThat(waiting.get(20, TimeUnit.SECONDS).getKvsCount()).isEqualTo(KEYS);
-    first.channel.shutdownNow();
+      assertThat(status.getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+      assertThat(status.getDescription()).contains("too little disk space");
+      assertThat(fixture.spillDirectory).isEmptyDirectory();
+    }
   }
 
   @Test
-  void responseWaitingForMemory_canceled_releasesItsSnapshot() {
-    Reservation all = fixture.reserveAll();
-    StalledCall waiting = new StalledCall(fixture.channel());
-    awaitWaiting(1);
+  void othersHoldAllMemory_streamedAndSortedRanges_doNotWaitForThem() {
+    try (HeldMemory _ = fixture.reserveAll()) {
+      var kv = KVGrpc.newBlockingStub(fixture.channel()).withDeadlineAfter(Duration.ofMinutes(1));
+      RangeResponse.Builder streamed = RangeResponse.newBuilder();
 
-    waiting.call.cancel("no longer wanted", null);
+      kv.rangeStream(ALL).forEachRemaining(chunk -> streamed.mergeFrom(chunk.getRangeResponse()));
 
-    awaitWaiting(0);
-    Calls.await(() -> fixture.store.openReadCount() == 0);
-    all.release();
+      assertThat(streamed.build().equals(ExpectedResponses.expected(fixture, ALL))).isTrue();
+      assertThat(kv.range(BY_VALUE).equals(ExpectedResponses.expected(fixture, BY_VALUE))).isTrue();
+    }
+  }
+
+  @Test
+  void othersHoldAllMemory_leasesAndTheirKeysAreListed_matchTheListsWithMemory() throws Exception {
+    fixture.apply(batch -> {
+      for (long id = 1; id <= 2_000; id++) {
+        batch.putLease(new LeaseRecord(id % 2 == 0 ? -id : id, 60, 0, id % 50));
+      }
+    });
+    fixture.write(txn -> {
+      for (int i = 0; i < 3_000; i++) {
+        txn.put(
+            ByteString.copyFromUtf8(i + "k".repeat(i % 100 == 0 ? 20_000 : 90)),
+            ByteString.EMPTY,
+            7);
+      }
+    });
+    var leases = LeaseGrpc.newBlockingStub(fixture.channel());
+    var list = LeaseLeasesRequest.getDefaultInstance();
+    LeaseLeasesResponse allLeases = leases.leaseLeases(list);
+    List<ByteString> allKeys = keysOfLease(7);
+    assertThat(allLeases.getLeasesCount()).isEqualTo(2_000);
+    assertThat(allKeys.size()).isEqualTo(3_000);
+
+    for (long spareBytes : List.of(0L, 1L << 20)) {
+      try (HeldMemory _ = HeldMemory.leaving(fixture.ledger(), spareBytes)) {
+        assertThat(leases.leaseLeases(list).equals(allLeases)).isTrue();
+        assertThat(keysOfLease(7).equals(allKeys)).isTrue();
+      }
+    }
+  }
+
+  private List<ByteString> keysOfLease(long id) throws Exception {
+    var request = LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(true).build();
+    var response =
+        Calls.start(() -> LeaseGrpc.newBlockingStub(fixture.channel()).leaseTimeToLive(request));
+    fixture.lessor.<TimeToLiveResult>next().respond(new TimeToLiveResult.Alive(41, 60));
+    return response.get().getKeysList();
+  }
+
+  @Test
+  void stalledSort_canceled_releasesItsSnapshotAndItsFile() {
+    try (HeldMemory _ = fixture.reserveAll()) {
+      StalledCall stalled = new StalledCall(fixture.channel());
+      Calls.await(() -> fixture.spillDirectory.toFile().list().length > 0);
+
+      stalled.call.cancel("no longer wanted", null);
+
+      Calls.await(() -> fixture.store.openReadCount() == 0);
+      Calls.await(() -> fixture.spillDirectory.toFile().list().length == 0);
+    }
   }
 
   /// A range that is too large for the event loop, and then for the pool of small reads.
@@ -213,25 +266,15 @@ class LargeRangeIT {
     assertThat(response.join().equals(expected)).isTrue();
   }
 
-  private void awaitReserved(long bytes) {
-    Calls.await(() -> fixture.reservedBytes() >= bytes);
-  }
-
   private void awaitNothingReserved() {
     Calls.await(() -> fixture.reservedBytes() == 0);
   }
 
-  private void awaitWaiting(int count) {
-    Calls.await(() -> fixture.ledger().waitingCount(Purpose.RESPONSE) == count);
-  }
-
   /// A call whose client never reads the response from the connection.
   private static final class StalledCall {
-    final ManagedChannel channel;
     final ClientCall<RangeRequest, RangeResponse> call;
 
     StalledCall(ManagedChannel channel) {
-      this.channel = channel;
       this.call = channel.newCall(KVGrpc.getRangeMethod(), CallOptions.DEFAULT);
       call.start(new ClientCall.Listener<>() {}, new Metadata());
       call.sendMessage(BY_VALUE);

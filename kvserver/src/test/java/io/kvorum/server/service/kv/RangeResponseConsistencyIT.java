@@ -13,7 +13,7 @@ import io.kvorum.proto.etcd.RangeStreamResponse;
 import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.replica.kv.TxnRequests;
-import io.kvorum.server.admission.Reservation;
+import io.kvorum.server.admission.HeldMemory;
 import io.kvorum.server.pipeline.ApiServerFixture;
 import io.kvorum.server.pipeline.Calls;
 import java.nio.file.Path;
@@ -69,14 +69,14 @@ class RangeResponseConsistencyIT {
     assertHoldsNothing();
   }
 
-  /// No range fits into its first piece, and the others end anywhere.
+  /// No range fits into its first piece, and the others end anywhere. Sorts use files.
   @Test
   void randomRanges_servedWithoutSpareMemory_matchStore() {
-    Reservation all = fixture.reserveAll();
+    try (HeldMemory _ = fixture.reserveAll()) {
+      assertRandomRanges(SortOrder.values(), SortTarget.values());
+      randomRangeStreams_chunksMerged_matchUnaryRange();
+    }
 
-    assertRandomRanges(new SortOrder[] {SortOrder.NONE}, new SortTarget[] {SortTarget.KEY});
-
-    all.release();
     assertHoldsNothing();
   }
 
@@ -84,9 +84,9 @@ class RangeResponseConsistencyIT {
   @Test
   void randomRangesAndTransactions_servedWithLittleMemory_matchStore() throws Exception {
     fixture.close();
-    fixture = new ApiServerFixture(directory.resolve("db"), 1_200_000);
+    fixture = new ApiServerFixture(directory.resolve("db"), 150_000);
     kv = KVGrpc.newBlockingStub(fixture.channel());
-    SortTarget[] targets = {SortTarget.KEY, SortTarget.MOD, SortTarget.VERSION};
+    SortTarget[] targets = {SortTarget.KEY, SortTarget.MOD, SortTarget.VERSION, SortTarget.VALUE};
 
     assertRandomRanges(SortOrder.values(), targets);
     for (int round = 0; round < ROUNDS / 3; round++) {
@@ -113,6 +113,7 @@ class RangeResponseConsistencyIT {
   /// The server releases its memory after it has sent the response, so the client can be first.
   private void assertHoldsNothing() {
     Calls.await(() -> fixture.reservedBytes() == 0 && fixture.store.openReadCount() == 0);
+    assertThat(fixture.spillDirectory).isEmptyDirectory();
   }
 
   private void assertRandomRanges(SortOrder[] orders, SortTarget[] targets) {

@@ -90,11 +90,11 @@ class RangeStreamIT {
 
   @Test
   void clientWithToken_streamed_isPrincipalOfEveryRead() {
-    fill(100, 10);
+    fill(100, 100_000);
 
     new SlowReader(ALL, "abc.7").rest();
 
-    assertThat(fixture.bulkReadTokens).hasSize(4).allMatch(Optional::isPresent);
+    assertThat(fixture.bulkReadTokens).isNotEmpty().allMatch(Optional::isPresent);
   }
 
   @Test
