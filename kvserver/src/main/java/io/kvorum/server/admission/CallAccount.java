@@ -93,7 +93,7 @@ public final class CallAccount {
   /// @param onPreempted runs likewise if the memory has been given to another client. It must end
   ///   the call
   public Reservation reserve(long bytes, Runnable onGranted, Runnable onPreempted) {
-    ReservationQueue queue = connection.ledger().uploads();
+    UploadQueue queue = connection.ledger().uploads();
     return queue.reserve(this, Math.min(bytes, queue.limitBytes()), onGranted, onPreempted);
   }
 

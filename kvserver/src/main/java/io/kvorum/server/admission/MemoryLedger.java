@@ -25,8 +25,8 @@ import java.util.function.LongSupplier;
 ///
 /// A response takes what is spare in a [SparePool] of its own, so it never waits, and slow readers
 /// never get a request rejected. A large upload is [reserved][CallAccount#reserve] before it is
-/// received, and waits in the [ReservationQueue] if necessary. Everything else, such as a call that
-/// has arrived, is *charged* as *client memory*:
+/// received, and waits in the [UploadQueue] if necessary. Everything else, such as a call that has
+/// arrived, is *charged* as *client memory*:
 ///
 /// ```
 /// client memory    effect
@@ -69,7 +69,7 @@ public final class MemoryLedger {
   private final long limitBytes;
   private final LongSupplier nanoClock;
   private final VictimRule victimRule;
-  private final ReservationQueue uploads;
+  private final UploadQueue uploads;
   private final SparePool responses;
   private final Refusals refusals;
   private final AtomicLong usedBytes = new AtomicLong();
@@ -120,7 +120,7 @@ public final class MemoryLedger {
     this.slots = new ConnectionSlots(maxConnections);
     this.refusals = new Refusals(nanoClock);
     this.uploads =
-        new ReservationQueue(limitBytes / LARGE_REQUESTS_DIVISOR, this::reservedBy, nanoClock);
+        new UploadQueue(limitBytes / LARGE_REQUESTS_DIVISOR, this::reservedBy, nanoClock);
     this.responses = new SparePool(responseBytes);
   }
 
@@ -423,7 +423,7 @@ public final class MemoryLedger {
     return responses;
   }
 
-  ReservationQueue uploads() {
+  UploadQueue uploads() {
     return uploads;
   }
 

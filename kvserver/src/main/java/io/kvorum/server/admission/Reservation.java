@@ -3,10 +3,10 @@ package io.kvorum.server.admission;
 import io.kvorum.server.admission.ConnectionAccount.ClientId;
 import org.jspecify.annotations.Nullable;
 
-/// The memory for one upload, or its place in a [ReservationQueue]. Thread-safe: the queue's lock
-/// guards the fields.
+/// The memory for one upload, or its place in a [UploadQueue]. Thread-safe: the queue's lock guards
+/// the fields.
 public final class Reservation implements VictimRule.Holding {
-  private final ReservationQueue queue;
+  private final UploadQueue queue;
   final Runnable onGranted;
   final long startNanos;
   final CallAccount call;
@@ -17,7 +17,7 @@ public final class Reservation implements VictimRule.Holding {
   boolean isReported; // as starved
 
   Reservation(
-      ReservationQueue queue,
+      UploadQueue queue,
       CallAccount call,
       long bytes,
       long startNanos,

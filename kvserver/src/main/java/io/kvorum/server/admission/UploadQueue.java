@@ -42,7 +42,7 @@ import java.util.function.ToLongFunction;
 ///
 /// Thread-safe. Callbacks run outside the lock, on the thread that triggered them, and must not
 /// block.
-final class ReservationQueue {
+final class UploadQueue {
   /// How long a message waits before it can preempt others. A much shorter time would end calls
   /// during a burst that an ordinary network is about to drain. After a much longer one, the
   /// waiting client would already have timed out.
@@ -70,7 +70,7 @@ final class ReservationQueue {
   private final SequencedSet<Reservation> waitingHuge = new LinkedHashSet<>();
 
   /// @param tenantBytes returns what the ledger has recorded for a [Tenant]
-  ReservationQueue(long limitBytes, ToLongFunction<Object> tenantBytes, LongSupplier nanoClock) {
+  UploadQueue(long limitBytes, ToLongFunction<Object> tenantBytes, LongSupplier nanoClock) {
     this.limitBytes = limitBytes;
     this.victimRule = new VictimRule(limitBytes);
     this.tenantBytes = tenantBytes;

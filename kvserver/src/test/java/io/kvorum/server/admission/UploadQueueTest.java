@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-class ReservationQueueTest {
+class UploadQueueTest {
   private static final Duration TICK = Duration.ofMillis(100);
 
   private final ManualClock clock = new ManualClock();
@@ -39,7 +39,7 @@ class ReservationQueueTest {
     var _ = reserve(user("alice"), "alice", 22);
     var _ = reserve(anonymous("10.0.0.2"), "second", 2);
 
-    pass(ReservationQueue.STARVATION_TIMEOUT);
+    pass(UploadQueue.STARVATION_TIMEOUT);
 
     assertThat(granted).endsWith("second");
   }
@@ -50,7 +50,7 @@ class ReservationQueueTest {
     var _ = reserve(user("bob"), "large", 25);
     var _ = reserve(user("carol"), "small", 10);
 
-    pass(ReservationQueue.STARVATION_TIMEOUT.minus(TICK));
+    pass(UploadQueue.STARVATION_TIMEOUT.minus(TICK));
     assertThat(granted).containsOnly("held");
     pass(TICK);
 
@@ -63,9 +63,9 @@ class ReservationQueueTest {
     List.of("a", "b", "c", "d").forEach(name -> reserve(user(name), "held", 25));
     var _ = reserve(user("bob"), "waiting", 25);
 
-    pass(ReservationQueue.STARVATION_TIMEOUT.minus(TICK));
+    pass(UploadQueue.STARVATION_TIMEOUT.minus(TICK));
     assertThat(clients.refusals().summaries()).isEmpty();
-    pass(ReservationQueue.STARVATION_TIMEOUT);
+    pass(UploadQueue.STARVATION_TIMEOUT);
 
     assertThat(clients.refusals().count(Refusals.Reason.STARVED)).isOne();
   }
@@ -89,7 +89,7 @@ class ReservationQueueTest {
     var _ = reserve(user("alice"), "huge", 55);
     assertThat(granted).containsExactly("slow");
 
-    pass(ReservationQueue.STARVATION_TIMEOUT);
+    pass(UploadQueue.STARVATION_TIMEOUT);
 
     assertThat(granted).endsWith("huge");
     assertThat(preempted).isEmpty();
@@ -105,7 +105,7 @@ class ReservationQueueTest {
     var _ = reserve(user("alice"), "alice", 22);
     var _ = reserve(user("bob"), "bob", 2);
 
-    pass(ReservationQueue.STARVATION_TIMEOUT);
+    pass(UploadQueue.STARVATION_TIMEOUT);
 
     assertThat(granted).endsWith("bob");
     assertThat(preempted).containsExactly("hog");
@@ -117,7 +117,7 @@ class ReservationQueueTest {
     var _ = reserve(user("bob"), "bob", 48);
     var _ = reserve(user("carol"), "carol", 10);
 
-    pass(ReservationQueue.STARVATION_TIMEOUT);
+    pass(UploadQueue.STARVATION_TIMEOUT);
 
     assertThat(granted).endsWith("carol");
     assertThat(preempted).containsExactly("alice");
@@ -129,9 +129,9 @@ class ReservationQueueTest {
       var _ = reserve(anonymous("10.0.0." + i), i < 5 ? "oldest" : "other", 10);
     }
 
-    pass(ReservationQueue.MAX_HOLD_TIME.minus(TICK));
+    pass(UploadQueue.MAX_HOLD_TIME.minus(TICK));
     assertThat(preempted).isEmpty();
-    pass(ReservationQueue.MAX_HOLD_TIME.multipliedBy(4));
+    pass(UploadQueue.MAX_HOLD_TIME.multipliedBy(4));
 
     assertThat(clients.waitingCount()).isZero();
     assertThat(preempted).hasSize(20).containsOnly("other");
@@ -145,7 +145,7 @@ class ReservationQueueTest {
     }
     var _ = reserve(user("carol"), "carol", 15);
 
-    pass(ReservationQueue.STARVATION_TIMEOUT.minus(TICK));
+    pass(UploadQueue.STARVATION_TIMEOUT.minus(TICK));
     assertThat(preempted).isEmpty();
     pass(Duration.ofSeconds(30));
 
@@ -163,7 +163,7 @@ class ReservationQueueTest {
     var _ = reserve(user("carol"), "carol", 12);
     var _ = reserve(user("dave"), "dave", 12);
 
-    pass(ReservationQueue.STARVATION_TIMEOUT);
+    pass(UploadQueue.STARVATION_TIMEOUT);
 
     assertThat(granted).contains("carol", "dave");
   }
