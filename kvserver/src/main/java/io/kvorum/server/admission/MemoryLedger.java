@@ -3,6 +3,10 @@ package io.kvorum.server.admission;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.kvorum.replica.limits.MemoryDefaults;
 import io.kvorum.server.admission.ConnectionAccount.ClientId;
+import io.kvorum.server.admission.VictimRule.Claim;
+import io.kvorum.server.admission.VictimRule.Holding;
+import io.kvorum.server.admission.VictimRule.Need;
+import io.kvorum.server.admission.VictimRule.Verdict;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -323,10 +327,9 @@ public final class MemoryLedger {
     List<Eviction> evicted = new ArrayList<>();
     synchronized (lock) {
       if (mustEvict(trigger)) {
-        List<Usage> open = connections().stream().map(Usage::of).toList();
-        for (Usage victim : victimRule.inOrder(open, trigger.client())) {
-          if (mustEvict(trigger) && victim.bytes() > 0) {
-            evicted.add(evict(victim.connection(), Refusals.Reason.MEMORY));
+        for (ConnectionAccount victim : victimsOf(trigger)) {
+          if (mustEvict(trigger)) {
+            evicted.add(evict(victim, Refusals.Reason.MEMORY));
           }
         }
       }
@@ -350,12 +353,14 @@ public final class MemoryLedger {
         && !isWithinAnonymousReserve(trigger.share());
   }
 
-  /// A connection's client memory at one moment.
-  private record Usage(ConnectionAccount connection, ClientId client, long bytes)
-      implements VictimRule.Holding {
-    static Usage of(ConnectionAccount connection) {
-      return new Usage(connection, connection.client(), connection.chargedBytes());
-    }
+  private List<ConnectionAccount> victimsOf(ConnectionAccount trigger) {
+    List<Holding<ConnectionAccount>> open =
+        connections().stream()
+            .map(it -> new Holding<>(it, it.client(), it.chargedBytes(), false))
+            .filter(it -> it.bytes() > 0)
+            .toList();
+    var claim = new Claim<>(trigger, trigger.client(), 0, Need.ALLOCATED, true);
+    return victimRule.select(open, List.of(claim)).map(Verdict::victims).orElse(List.of());
   }
 
   private boolean isOfHeaviestTenant(ConnectionAccount account) {

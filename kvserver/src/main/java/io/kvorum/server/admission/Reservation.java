@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The memory for one upload, or its place in a [UploadQueue]. Thread-safe: the queue's lock guards
 /// the fields.
-public final class Reservation implements VictimRule.Holding {
+public final class Reservation {
   private final UploadQueue queue;
   final Runnable onGranted;
   final long startNanos;
@@ -31,14 +31,8 @@ public final class Reservation implements VictimRule.Holding {
     this.onPreempted = onPreempted;
   }
 
-  @Override
-  public ClientId client() {
+  ClientId client() {
     return call.connection().client();
-  }
-
-  @Override
-  public long bytes() {
-    return bytes;
   }
 
   /// Releases the memory, or leaves the queue. Idempotent.

@@ -1,10 +1,11 @@
 package io.kvorum.server.admission;
 
-import io.kvorum.server.admission.ConnectionAccount.ClientId;
+import io.kvorum.server.admission.VictimRule.Claim;
+import io.kvorum.server.admission.VictimRule.Holding;
+import io.kvorum.server.admission.VictimRule.Need;
+import io.kvorum.server.admission.VictimRule.Verdict;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.SequencedSet;
@@ -12,44 +13,43 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 
-/// Grants the [MemoryLedger]'s reservations of one [Purpose], in fair order (decision 13).
+/// Grants large uploads their memory, in fair order (decision 13). They are all that ever waits for
+/// memory.
 ///
-/// **The problem.** A message holds its memory for as long as the client takes to send or read it,
-/// so a few clients that stop reading could block all others. A minimum speed would prevent that,
-/// but it would also cut off honest clients on a narrow link, which look just the same.
+/// **The problem.** An upload holds its memory for as long as the client takes to send it, so a few
+/// clients that stop sending could block all others. A minimum speed would prevent that, but it
+/// would also cut off honest clients on a narrow link, which look just the same.
 ///
-/// **The idea.** The queue limits how much a tenant holds, and never how slow it is. A reservation
+/// **The idea.** The queue limits how much a tenant holds, and never how slow it is. An upload
 /// waits in a [FairQueue], and a tenant that holds more than half of the limit waits until it has
-/// released some. The first three quarters of the limit are *spare*. A message that can also be
-/// sent in smaller pieces reserves nothing at first, and [grows][Reservation#resize] into them.
+/// released some.
 ///
-/// Two kinds of messages bypass the fair queue. A *huge* one, of more than a quarter of the limit,
-/// could block it for a long time, so it waits in a separate list until it fits. And a message does
-/// not wait at all if it fits into the unused spare memory together with everything that its
-/// connection holds. A light connection is thus not held up by the other connections of its tenant,
-/// which may be unrelated clients behind one address.
+/// Two kinds bypass the fair queue. A *huge* one, of more than a quarter of the limit, could block
+/// it for a long time, so it waits in a separate list until it fits. And an upload does not wait at
+/// all if it fits into the first three quarters of the limit, even with everything that its
+/// connection holds counted twice. A light connection is thus not held up by the other connections
+/// of its tenant, which may be unrelated clients behind one address.
 ///
-/// A message that has waited for [#STARVATION_TIMEOUT] is *starved*. It is granted memory out of
+/// An upload that has waited for [#STARVATION_TIMEOUT] is *starved*. It is granted memory out of
 /// order as soon as it fits, and it *preempts* what the [VictimRule] selects, which ends those
-/// calls. A user does not have to be starved to preempt anonymous clients. If all hold about the
-/// same, the rule selects nobody, and they take turns of [#MAX_HOLD_TIME].
+/// calls. If all hold about the same, they take turns of [#MAX_HOLD_TIME].
 ///
-/// **An example.** The limit is 32 MiB, and every message takes 1 MiB. Tenant A opens many streams
-/// on one connection, and stops reading. It gets 17 MiB, and its other streams wait, while other
-/// tenants proceed as usual. Then B does the same, and gets the remaining 15 MiB. Now a message of
-/// C has to wait. After five seconds, it preempts A's oldest reservation, because A holds the most,
-/// and more than twice the 1 MiB that C would hold.
+/// **An example.** The limit is 32 MiB, and every upload takes 1 MiB. Tenant A begins many on one
+/// connection, and stops sending. It gets 17 MiB, and its other uploads wait, while other tenants
+/// proceed as usual. Then B does the same, and gets the remaining 15 MiB. Now an upload of C has to
+/// wait. After five seconds, it preempts A's oldest, because A holds the most, and more than twice
+/// the 1 MiB that C would hold.
 ///
 /// Thread-safe. Callbacks run outside the lock, on the thread that triggered them, and must not
 /// block.
 final class UploadQueue {
-  /// How long a message waits before it can preempt others. A much shorter time would end calls
+  /// How long an upload waits before it can preempt others. A much shorter time would end calls
   /// during a burst that an ordinary network is about to drain. After a much longer one, the
   /// waiting client would already have timed out.
   static final Duration STARVATION_TIMEOUT = Duration.ofSeconds(5);
 
-  /// How long a reservation is safe from starved messages if its tenant holds no more than others.
-  /// This keeps the queue moving when many tenants hold one message each. A much shorter time would
+  /// How long a reservation is safe from starved uploads if its tenant holds no more than others.
+  /// This keeps the queue moving when many tenants hold one upload each. A much shorter time would
   /// make honest clients on a narrow link preempt each other.
   static final Duration MAX_HOLD_TIME = Duration.ofMinutes(1);
 
@@ -122,8 +122,8 @@ final class UploadQueue {
     });
   }
 
-  /// Grants memory to the huge and starved messages that fit, records a refusal for each starved
-  /// one that does not, and preempts reservations on behalf of waiting messages.
+  /// Grants memory to the huge and starved uploads that fit, records a refusal for each starved one
+  /// that does not, and preempts reservations on behalf of waiting uploads.
   void tick() {
     long nowNanos = nanoClock.getAsLong();
     update(callbacks -> {
@@ -157,8 +157,8 @@ final class UploadQueue {
     callbacks.forEach(Runnable::run);
   }
 
-  /// Grants memory in fair order until a message does not fit. Smaller ones do not pass that
-  /// message, because they could starve it.
+  /// Grants memory in fair order until an upload does not fit. Smaller ones do not pass that
+  /// upload, because they could starve it.
   private void grantInOrder(List<Runnable> callbacks) {
     while (!waitingHuge.isEmpty() && canGrant(waitingHuge.getFirst())) {
       grant(waitingHuge.getFirst(), callbacks);
@@ -182,9 +182,9 @@ final class UploadQueue {
     return isWithinShare(next) && usedBytes + next.bytes <= limitBytes;
   }
 
-  /// Returns whether the tenant's usage allows `next`. An ordinary message is allowed while its
+  /// Returns whether the tenant's usage allows `next`. An ordinary upload is allowed while its
   /// tenant holds at most half of the limit, even if it takes the tenant beyond that. A huge one
-  /// may do so only if the tenant holds nothing else, or once it has starved. One slow reader of
+  /// may do so only if the tenant holds nothing else, or once it has starved. One slow sender of
   /// the tenant could otherwise hold it up indefinitely.
   private boolean isWithinShare(Reservation next) {
     long held = tenantBytes(next);
@@ -200,7 +200,7 @@ final class UploadQueue {
     return tenantBytes.applyAsLong(reservation.client().tenant());
   }
 
-  /// Returns what the connection of a waiting message would hold if the message were granted.
+  /// Returns what the connection of a waiting upload would hold if the message were granted.
   private long projectedConnectionBytes(Reservation next) {
     return next.call.connection().reservedBytes() + next.bytes;
   }
@@ -209,101 +209,43 @@ final class UploadQueue {
     return nowNanos - next.startNanos >= STARVATION_TIMEOUT.toNanos();
   }
 
-  /// A waiting message, with the usage that it would bring about.
-  ///
-  /// @param isWithinShare false if only its own tenant can make room for it
-  private record Claim(
-      Reservation reservation,
-      ClientId client,
-      boolean isStarved,
-      boolean isWithinShare,
-      long tenantBytes,
-      long connectionBytes) {
-    static final Comparator<Claim> BY_PRIORITY =
-        Comparator.comparing((Claim it) -> it.client.isAnonymous())
-            .thenComparing(it -> !it.isStarved)
-            .thenComparingLong(Claim::tenantBytes)
-            .thenComparingLong(Claim::connectionBytes);
-
-    /// Claims with the same key compete for the same victims, and the smallest finds the most.
-    String victimsKey() {
-      return isWithinShare ? String.valueOf(client.isAnonymous()) : client.tenantName();
-    }
-  }
-
-  /// Preempts reservations for the first waiting message that has a victim, and grants it their
-  /// memory. Users come first, then starved messages, then those whose tenant and connection would
-  /// hold the least. Returns false if no message has a victim.
+  /// Preempts reservations for the waiting upload that the [VictimRule] selects, and grants it
+  /// their memory. Returns false if no upload has a victim.
   private boolean preempt(long nowNanos, List<Runnable> callbacks) {
-    List<Claim> claims =
-        waiting.stream()
-            .filter(next -> !canGrant(next))
-            .map(next -> toClaim(next, nowNanos))
-            .filter(it -> it.isStarved() || (it.isWithinShare() && !it.client().isAnonymous()))
-            .sorted(Claim.BY_PRIORITY)
-            .toList();
-    Set<String> searched = new HashSet<>();
-    for (Claim claim : claims) {
-      List<Reservation> victims =
-          searched.add(claim.victimsKey()) ? findVictims(claim, nowNanos) : List.of();
-      for (int i = 0; i < victims.size() && !canGrant(claim.reservation()); i++) {
-        revoke(victims.get(i));
-        callbacks.add(victims.get(i).onPreempted);
-      }
-      if (!victims.isEmpty()) {
-        if (canGrant(claim.reservation())) {
-          grant(claim.reservation(), callbacks);
-        }
-        return true;
+    List<Claim<Reservation>> claims =
+        waiting.stream().filter(it -> !canGrant(it)).map(it -> toClaim(it, nowNanos)).toList();
+    if (claims.isEmpty()) {
+      return false;
+    }
+    Verdict<Reservation> verdict =
+        victimRule
+            .select(granted.stream().map(it -> toHolding(it, nowNanos)).toList(), claims)
+            .orElse(null);
+    if (verdict == null) {
+      return false;
+    }
+    for (Reservation victim : verdict.victims()) {
+      revoke(victim);
+      callbacks.add(victim.onPreempted);
+      if (canGrant(verdict.claimant())) {
+        grant(verdict.claimant(), callbacks);
+        break;
       }
     }
-    return false;
+    return true;
   }
 
-  private Claim toClaim(Reservation next, long nowNanos) {
-    return new Claim(
-        next,
-        next.client(),
-        isStarved(next, nowNanos),
-        isWithinShare(next),
-        tenantBytes(next) + next.bytes,
-        projectedConnectionBytes(next));
+  private Claim<Reservation> toClaim(Reservation next, long nowNanos) {
+    Need need = isStarved(next, nowNanos) ? Need.STARVED : Need.WAITING;
+    return new Claim<>(next, next.client(), next.bytes, need, isWithinShare(next));
   }
 
-  private List<Reservation> findVictims(Claim claim, long nowNanos) {
-    ClientId client = claim.client();
-    List<Reservation> holders =
-        granted.stream()
-            .filter(it -> claim.isWithinShare() || it.client().tenant().equals(client.tenant()))
-            .toList();
-    if (victimRule.outranks(holders, client)) {
-      return victimRule.inOrder(holders, client);
-    }
-    if (!claim.isStarved()) {
-      return List.of();
-    }
-    List<Reservation> excess =
-        victimRule.excess(holders, client, claim.tenantBytes(), claim.connectionBytes());
-    return excess.isEmpty() && claim.isWithinShare() ? findOverdue(client, nowNanos) : excess;
+  private static Holding<Reservation> toHolding(Reservation held, long nowNanos) {
+    boolean isOverdue = nowNanos - held.grantedNanos >= MAX_HOLD_TIME.toNanos();
+    return new Holding<>(held, held.client(), held.bytes, isOverdue);
   }
 
-  /// Returns the reservations that have exceeded [#MAX_HOLD_TIME], newest first. The oldest, up to
-  /// half of the limit, are exempt, so that some messages finish even on the slowest link.
-  private List<Reservation> findOverdue(ClientId claimant, long nowNanos) {
-    List<Reservation> overdue = new ArrayList<>();
-    long olderBytes = 0;
-    for (Reservation holder : granted) {
-      boolean isSameRank = holder.client().isAnonymous() == claimant.isAnonymous();
-      olderBytes += isSameRank ? holder.bytes : 0;
-      if (nowNanos - holder.grantedNanos >= MAX_HOLD_TIME.toNanos()
-          && (isSameRank ? olderBytes > limitBytes / 2 : !claimant.isAnonymous())) {
-        overdue.add(holder);
-      }
-    }
-    return overdue.reversed();
-  }
-
-  /// Grants a waiting message its memory, and charges that to its place in the fair queue.
+  /// Grants a waiting upload its memory, and charges that to its place in the fair queue.
   private void grant(Reservation next, List<Runnable> callbacks) {
     waiting.remove(next);
     waitingHuge.remove(next);

@@ -10,10 +10,10 @@
 /// either for a thread (`FairExecutor`) or for capacity (`FairLimiter`). Each connection's account
 /// also holds its `ConnectionActivity`.
 ///
-/// A large message waits for its `Reservation` in a `UploadQueue`. `VictimRule` decides who loses
-/// memory when there is too little. `SnapshotPins` bounds the disk space that slow readers hold,
-/// and `ConnectionSlots` the number of connections. Whatever any of them denies to a client is
-/// recorded in `Refusals`.
+/// A response takes what is spare in a `SparePool`. Only a large upload waits, for its
+/// `Reservation` in the `UploadQueue`. `VictimRule` decides who loses memory when there is too
+/// little. `SnapshotPins` bounds the disk space that slow readers hold, and `ConnectionSlots` the
+/// number of connections. Whatever any of them denies to a client is recorded in `Refusals`.
 ///
 /// This package performs no I/O and is independent of request types.
 @NullMarked

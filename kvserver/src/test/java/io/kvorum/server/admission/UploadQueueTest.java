@@ -183,6 +183,23 @@ class UploadQueueTest {
   }
 
   @Test
+  void frozenConnectionHasASmallerUploadWaiting_siblingIsStarved_preemptsItAllTheSame() {
+    ConnectionAccount frozen = user("alice").connection();
+    for (int i = 0; i < 6; i++) {
+      var _ = reserve(frozen.openCall(), "frozen", 10);
+    }
+    for (int i = 0; i < 3; i++) {
+      var _ = reserve(frozen.openCall(), "frozen", 19);
+    }
+    var _ = reserve(user("alice"), "sibling", 20);
+
+    pass(UploadQueue.STARVATION_TIMEOUT);
+
+    assertThat(granted).contains("sibling");
+    assertThat(preempted).containsOnly("frozen");
+  }
+
+  @Test
   void oneConnectionHoldsItsTenantsShare_anotherNeedsLittle_neitherWaitsNorPreempts() {
     ConnectionAccount busy = user("alice").connection();
     for (int i = 0; i < 10; i++) {
