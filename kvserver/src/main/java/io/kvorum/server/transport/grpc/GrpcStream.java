@@ -332,6 +332,13 @@ final class GrpcStream extends CallStream {
     }
   }
 
+  /// Tells a client that is still sending to stop (RFC 9113 §8.1). grpc-java leaves that out, and
+  /// returns no more credit for the stream. A proxy that is forwarding a large request would wait
+  /// for that forever, with its client's other calls behind it.
+  void onEndedBeforeClient() {
+    context.executor().execute(this::reset); // Netty is in the middle of a flush
+  }
+
   private void reset() {
     if (encoder.connection().stream(stream.id()) != null) {
       var unused =

@@ -82,6 +82,14 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
     connection.addListener(
         new Http2ConnectionAdapter() {
           @Override
+          public void onStreamHalfClosed(Http2Stream stream) {
+            if (stream.state() == Http2Stream.State.HALF_CLOSED_LOCAL
+                && stream.getProperty(streamKey) instanceof GrpcStream call) {
+              call.onEndedBeforeClient();
+            }
+          }
+
+          @Override
           public void onStreamClosed(Http2Stream stream) {
             switch (stream.<Object>getProperty(streamKey)) {
               case GrpcStream call -> call.onClosed();
