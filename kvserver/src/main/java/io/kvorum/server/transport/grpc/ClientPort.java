@@ -123,7 +123,8 @@ public final class ClientPort implements AutoCloseable {
                 listener.url().scheme().usesTls()
                     ? Optional.of(tls.orElseThrow())
                     : Optional.empty()),
-            isTlsOptional);
+            isTlsOptional,
+            limits.keepAlive());
     SocketAddress address = listener.address();
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(address, InternalNettyServerCredentials.create(negotiator))
@@ -166,14 +167,8 @@ public final class ClientPort implements AutoCloseable {
   private void configureKeepAlive(NettyServerBuilder builder) {
     builder
         .permitKeepAliveTime(limits.keepAlive().minClientInterval().toNanos(), TimeUnit.NANOSECONDS)
-        .permitKeepAliveWithoutCalls(false);
-    if (limits.keepAlive().interval().isPositive() && limits.keepAlive().timeout().isPositive()) {
-      builder
-          .keepAliveTime(limits.keepAlive().interval().toNanos(), TimeUnit.NANOSECONDS)
-          .keepAliveTimeout(limits.keepAlive().timeout().toNanos(), TimeUnit.NANOSECONDS);
-    } else {
-      builder.keepAliveTime(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
-    }
+        .permitKeepAliveWithoutCalls(false)
+        .keepAliveTime(Long.MAX_VALUE, TimeUnit.NANOSECONDS); // see KeepAlivePinger
   }
 
   /// Sets TCP socket options. As in Go, SO_REUSEADDR is always enabled, so that a member can

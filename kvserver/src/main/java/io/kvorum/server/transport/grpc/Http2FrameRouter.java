@@ -164,7 +164,7 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
     if (data == WINDOW_PING) {
       window.onPingAck(ReadScheduler.drainCount(context.channel()));
       applyWindow();
-    } else {
+    } else if (data != KeepAlivePinger.PING) {
       super.onPingAckRead(context, data);
     }
   }

@@ -12,6 +12,7 @@ import io.kvorum.server.transport.net.ConnectionAdmitter;
 import io.kvorum.server.transport.net.Http1Connection;
 import io.kvorum.server.transport.net.HttpExchange;
 import io.kvorum.server.transport.net.LingeringCloseHandler;
+import io.kvorum.server.transport.net.PortLimits;
 import io.kvorum.server.transport.tls.Tls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -48,7 +49,8 @@ record HttpProtocolNegotiator(
     ConnectionAdmitter admitter,
     FairExecutor handshakePool,
     HttpExchange.ListenerContext defaultContext,
-    boolean isTlsOptional)
+    boolean isTlsOptional,
+    PortLimits.KeepAlive keepAlive)
     implements InternalProtocolNegotiator.ProtocolNegotiator {
   private static final Logger LOG = LoggerFactory.getLogger(HttpProtocolNegotiator.class);
   private static final byte[] HTTP_2_PREFIX = "PRI ".getBytes(StandardCharsets.US_ASCII);
@@ -185,6 +187,11 @@ record HttpProtocolNegotiator(
       grpc.decoder().frameListener(new Http2FrameRouter(grpc, writer, listenerContext, admitter));
       context.pipeline().addLast(writer);
       context.pipeline().addBefore(context.name(), null, new WriteYieldHandler(System::nanoTime));
+      if (keepAlive.interval().isPositive() && keepAlive.timeout().isPositive()) {
+        context
+            .pipeline()
+            .addBefore(context.name(), null, new KeepAlivePinger(grpc.encoder(), keepAlive));
+      }
       context
           .pipeline()
           .replace(this, null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));

@@ -10,6 +10,7 @@
 /// | `CallStreamTracer` runs while the headers are being read | Nothing else leads from a call to its HTTP/2 stream | `DirectResponseIT` |
 /// | `DataWriter` writes DATA frames past grpc-java, and `AnnouncingCall` hides that a method is unary | grpc-java accepts only whole messages | `DirectResponseIT` |
 /// | `GrpcStream` ends a call by telling grpc-java that the client has reset it | A status would queue behind the unread response | `SlowClientsIT` |
+/// | `KeepAlivePinger` pings past grpc-java, and `GrpcStream` resets a stream that ends before its request | grpc-java cancels the streams of a silent client, and leaves such a stream open | `EarlyEndIT` |
 /// | `WriteYieldHandler` takes over the refills of Netty's HTTP/2 handler | A fast reader would keep the event loop | `WriteYieldHandlerTest` |
 /// | `DeferredGzipDecompressor` does not decompress | grpc-java would do so on the event loop | `ClientAdmissionIT` |
 /// | `RawMetadata` uses an internal key | etcd rejects headers that are not UTF-8 | `CallValidationInterceptorTest` |
