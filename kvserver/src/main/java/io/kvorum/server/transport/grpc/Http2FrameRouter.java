@@ -65,6 +65,7 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
   private final RequestWindow window = new RequestWindow();
   private long frameWindowStartNanos = System.nanoTime();
   private int allStreamsFrames; // since then
+  private int earlyResets; // likewise
   private @Nullable Future<?> tickTask; // null until the first call
 
   Http2FrameRouter(
@@ -119,10 +120,18 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
     super.onGoAwayRead(context, lastStreamId, errorCode, debugData);
   }
 
-  /// grpc-java closes the connection if it exceeds [PortLimits#MAX_RESETS].
+  /// Closes the connection if it exceeds [PortLimits#MAX_EARLY_RESETS]. grpc-java does so if it
+  /// exceeds [PortLimits#MAX_RESETS].
   @Override
   public void onRstStreamRead(ChannelHandlerContext context, int streamId, long errorCode)
       throws Http2Exception {
+    Http2Stream stream = connection.stream(streamId);
+    if (stream != null && !stream.isHeadersSent()) {
+      advanceFrameWindow();
+      if (++earlyResets > PortLimits.MAX_EARLY_RESETS) {
+        throw flood(context, "too many stream resets");
+      }
+    }
     try {
       super.onRstStreamRead(context, streamId, errorCode);
     } catch (Http2Exception e) {
@@ -135,18 +144,26 @@ final class Http2FrameRouter extends Http2FrameListenerDecorator {
 
   /// Closes the connection if it exceeds [PortLimits#MAX_ALL_STREAMS_FRAMES].
   private void countAllStreamsFrame(ChannelHandlerContext context) throws Http2Exception {
+    advanceFrameWindow();
+    if (connection.numActiveStreams() > PortLimits.FEW_STREAMS
+        && ++allStreamsFrames > PortLimits.MAX_ALL_STREAMS_FRAMES) {
+      throw flood(context, "too many SETTINGS or GOAWAY frames");
+    }
+  }
+
+  private void advanceFrameWindow() {
     long nowNanos = System.nanoTime();
     if (nowNanos - frameWindowStartNanos
         > TimeUnit.SECONDS.toNanos(PortLimits.RESET_WINDOW_SECONDS)) {
       frameWindowStartNanos = nowNanos;
       allStreamsFrames = 0;
+      earlyResets = 0;
     }
-    if (connection.numActiveStreams() > PortLimits.FEW_STREAMS
-        && ++allStreamsFrames > PortLimits.MAX_ALL_STREAMS_FRAMES) {
-      ConnectionAdmitter.getAccount(context.channel()).recordRefusal(Refusals.Reason.FLOOD);
-      throw Http2Exception.connectionError(
-          Http2Error.ENHANCE_YOUR_CALM, "too many SETTINGS or GOAWAY frames");
-    }
+  }
+
+  private static Http2Exception flood(ChannelHandlerContext context, String reason) {
+    ConnectionAdmitter.getAccount(context.channel()).recordRefusal(Refusals.Reason.FLOOD);
+    return Http2Exception.connectionError(Http2Error.ENHANCE_YOUR_CALM, reason);
   }
 
   /// Hides pings on TLS connections from grpc-java's keepalive enforcement. etcd does not enforce

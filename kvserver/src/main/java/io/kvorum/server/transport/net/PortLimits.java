@@ -61,9 +61,14 @@ public record PortLimits(
   /// This does not limit the data in flight on a long link.
   public static final long MAX_UNSENT_BYTES = 128 << 10;
 
-  /// The maximum number of stream resets per connection in [#RESET_WINDOW_SECONDS]. Far above the
-  /// rate of a client that cancels every call, and far below that of a rapid reset attack.
-  public static final int MAX_RESETS = 20_000;
+  /// How many streams of a connection can be reset in [#RESET_WINDOW_SECONDS] before their response
+  /// has begun. Far above the rate of a client whose calls all time out, and far below that of a
+  /// rapid reset attack.
+  public static final int MAX_EARLY_RESETS = 20_000;
+
+  /// The same for all resets. etcd's `KeepAliveOnce` ends each of its calls with one, so this is
+  /// more than the calls that a connection can make.
+  public static final int MAX_RESETS = 1_000_000;
 
   public static final int RESET_WINDOW_SECONDS = 10;
 
