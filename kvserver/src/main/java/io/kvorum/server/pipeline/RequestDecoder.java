@@ -1,6 +1,7 @@
 package io.kvorum.server.pipeline;
 
 import com.google.protobuf.Message;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerMethodDefinition;
@@ -8,10 +9,13 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.kvorum.server.audit.AuditLog;
 import io.kvorum.server.pipeline.RequestMarshaller.Decoded;
+import io.kvorum.server.response.ResponseStream;
 import io.kvorum.server.rpc.RpcTable;
 import io.kvorum.server.transport.net.EventLoops;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 
 /// Wraps a service so that its requests are decoded by [RequestMarshaller]. An oversized, too
 /// deeply nested or malformed message never reaches the handler, and the client gets etcd's status
@@ -29,6 +33,12 @@ final class RequestDecoder {
   /// service's name in the trailers, which flow control does not limit.
   private static final int MAX_BUILT_IN_REQUEST_BYTES = 2 << 10;
 
+  private static final String GZIP = "gzip";
+  private static final Metadata.Key<String> ENCODING =
+      Metadata.Key.of("grpc-encoding", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<String> ACCEPT_ENCODING =
+      Metadata.Key.of("grpc-accept-encoding", Metadata.ASCII_STRING_MARSHALLER);
+
   private final RpcTable rpcs;
   private final int maxRequestBytes;
   private final AccessControl access;
@@ -36,7 +46,7 @@ final class RequestDecoder {
   private final EventLoops loops;
   private final Optional<AuditLog> auditLog;
 
-  /// @param decompressionExecutor the executor for request decompression
+  /// @param decompressionExecutor decompresses requests, and compresses their large responses
   RequestDecoder(
       RpcTable rpcs,
       int maxRequestBytes,
@@ -76,9 +86,21 @@ final class RequestDecoder {
         auditLog.map(log -> AuditedCall.intercept(decoding, row, log, access)).orElse(decoding);
     return ServerMethodDefinition.create(
         wrapped,
-        (call, headers) ->
-            new InflatingListener<>(
-                callHandler.startCall(call, headers), decompressionExecutor, loops));
+        (call, headers) -> {
+          if (wantsGzip(headers) && ResponseStream.current().tryCompress(decompressionExecutor)) {
+            call.setCompression(GZIP);
+          }
+          return new InflatingListener<>(
+              callHandler.startCall(call, headers), decompressionExecutor, loops);
+        });
+  }
+
+  /// As in etcd, a response is compressed if its request is. grpc-java does that only for a client
+  /// that also lists the encoding as accepted.
+  private static boolean wantsGzip(Metadata headers) {
+    return GZIP.equals(headers.get(ENCODING))
+        && Stream.of(Objects.requireNonNullElse(headers.get(ACCEPT_ENCODING), "").split(",", -1))
+            .anyMatch(encoding -> encoding.strip().equals(GZIP));
   }
 
   /// Creates the request marshaller for a generated method. The casts are safe because its requests

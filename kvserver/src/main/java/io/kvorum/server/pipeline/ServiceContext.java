@@ -46,7 +46,7 @@ public record ServiceContext(
   /// @param streamedReads reads the pieces of streamed responses, so that they never wait for a
   ///   long scan
   /// @param leaseChecks authorizes keep-alives for leases with many keys
-  /// @param decompression decompresses requests
+  /// @param decompression decompresses requests, and compresses responses
   /// @param passwords hashes and verifies passwords
   /// @param backups runs each backup on its own thread
   /// @param background runs tasks that can take minutes

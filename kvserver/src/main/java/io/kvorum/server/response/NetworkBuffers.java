@@ -10,6 +10,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.zip.GZIPOutputStream;
 
 /// Encodes bytes into pooled direct buffers, which the socket takes without another copy. The
 /// caller accounts for their memory.
@@ -21,6 +22,9 @@ final class NetworkBuffers {
   /// Small fields are coalesced in a buffer of this size, and large ones bypass it.
   private static final int ENCODER_BYTES = 1 << 10;
 
+  /// More than gzip adds to a small message.
+  private static final int GZIP_FRAMING_BYTES = 64;
+
   private static final Status EXHAUSTED =
       Status.UNAVAILABLE.withDescription("kvorum: network memory is exhausted");
 
@@ -29,7 +33,7 @@ final class NetworkBuffers {
   /// Returns buffers with exactly the `length` bytes that `encoder` writes. The caller must release
   /// them.
   static List<ByteBuf> encode(int length, Encoder encoder) {
-    Blocks blocks = new Blocks(length);
+    Blocks blocks = new Blocks(length, BLOCK_BYTES);
     boolean isComplete = false;
     try {
       CodedOutputStream out =
@@ -52,12 +56,42 @@ final class NetworkBuffers {
     }
   }
 
+  /// Returns a gRPC message, with its prefix, compressed. Releases and removes each buffer of
+  /// `message` as it is read, so that both are never in memory whole.
+  static List<ByteBuf> gzipMessage(List<ByteBuf> message) {
+    int length = message.stream().mapToInt(ByteBuf::readableBytes).sum();
+    Blocks blocks = new Blocks(Long.MAX_VALUE, Math.min(BLOCK_BYTES, length + GZIP_FRAMING_BYTES));
+    boolean isComplete = false;
+    try {
+      blocks.write(new byte[Piece.PREFIX_BYTES]);
+      message.getFirst().skipBytes(Piece.PREFIX_BYTES);
+      try (OutputStream out = new GZIPOutputStream(blocks, ENCODER_BYTES)) {
+        while (!message.isEmpty()) {
+          message.getFirst().readBytes(out, message.getFirst().readableBytes());
+          message.removeFirst().release();
+        }
+      }
+      int total = blocks.buffers.stream().mapToInt(ByteBuf::readableBytes).sum();
+      blocks.buffers.getFirst().setByte(0, 1).setInt(1, total - Piece.PREFIX_BYTES);
+      isComplete = true;
+      return blocks.buffers;
+    } catch (IOException e) {
+      throw new UncheckedIOException("unexpected I/O error writing to memory", e);
+    } finally {
+      if (!isComplete) {
+        blocks.buffers.forEach(ByteBuf::release);
+      }
+    }
+  }
+
   private static final class Blocks extends OutputStream {
     private final List<ByteBuf> buffers = new ArrayList<>(1);
-    private int unallocatedBytes;
+    private final int blockBytes;
+    private long unallocatedBytes;
 
-    Blocks(int length) {
-      this.unallocatedBytes = length;
+    Blocks(long maxBytes, int blockBytes) {
+      this.blockBytes = blockBytes;
+      this.unallocatedBytes = maxBytes;
     }
 
     @Override
@@ -78,7 +112,7 @@ final class NetworkBuffers {
     private ByteBuf writableBlock() {
       if (buffers.isEmpty() || !buffers.getLast().isWritable()) {
         Invariant.check(unallocatedBytes > 0, "a response is longer than expected");
-        int capacity = Math.min(unallocatedBytes, BLOCK_BYTES);
+        int capacity = (int) Math.min(unallocatedBytes, blockBytes);
         try {
           buffers.add(ByteBufAllocator.DEFAULT.directBuffer(capacity, capacity));
         } catch (OutOfMemoryError e) {

@@ -85,9 +85,11 @@ public final class Piece {
     return Math.clamp(Math.max(spareBytes, MIN_BYTES) - allocatedBytes, 0, wantedBytes);
   }
 
-  /// Returns whether there is room to [encode][#encodeAhead] this much more.
+  /// Returns whether there is room to [encode][#encodeAhead] this much more. A message can be
+  /// compressed only as a whole, so it may then take all that is spare.
   public synchronized boolean canEncodeAhead(int length) {
-    return allocatedBytes + length <= MAX_AHEAD_BYTES && room(length) == length;
+    return (allocatedBytes + length <= MAX_AHEAD_BYTES || stream.compressionPool().isPresent())
+        && room(length) == length;
   }
 
   /// Adds a whole message.
@@ -161,6 +163,19 @@ public final class Piece {
   public synchronized void trim() {
     resize(allocatedBytes);
     charge(allocatedBytes - spareBytes);
+  }
+
+  /// Compresses the messages that are all in this piece. The others stay as they are, which gRPC
+  /// allows, because a message begins with its compressed length.
+  void compress() {
+    for (int i = 0; i < parts.size(); i++) {
+      Part part = parts.get(i);
+      if (part.beginsMessage() && part.sizeBytes() - PREFIX_BYTES == part.messageBytes()) {
+        List<ByteBuf> buffers = NetworkBuffers.gzipMessage(part.buffers());
+        int length = buffers.getFirst().getInt(1);
+        parts.set(i, new Part(length, part.keyValues(), buffers));
+      }
+    }
   }
 
   List<Part> parts() {

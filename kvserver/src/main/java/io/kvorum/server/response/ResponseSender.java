@@ -5,8 +5,10 @@ import io.grpc.StatusRuntimeException;
 import io.kvorum.server.response.ResponseStream.MessageSize;
 import java.util.ArrayDeque;
 import java.util.Iterator;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -138,7 +140,7 @@ public final class ResponseSender {
     } catch (StatusRuntimeException e) {
       hasMore = CompletableFuture.failedFuture(e);
     }
-    CompletableFuture<Boolean> result = hasMore;
+    CompletableFuture<Boolean> result = compress(piece, hasMore);
     if (result.isDone()) {
       onRead(piece, result);
     } else {
@@ -150,6 +152,22 @@ public final class ResponseSender {
               },
               stream.loop());
     }
+  }
+
+  /// Compresses the piece once it has been filled, if the client has asked for that.
+  private CompletableFuture<Boolean> compress(Piece piece, CompletableFuture<Boolean> hasMore) {
+    Optional<Executor> pool = stream.compressionPool();
+    if (pool.isEmpty()) {
+      return hasMore;
+    }
+    return hasMore.thenApplyAsync(
+        more -> {
+          if (!stream.account().isFinished()) {
+            piece.compress();
+          }
+          return more;
+        },
+        pool.get());
   }
 
   private void onRead(Piece piece, CompletableFuture<Boolean> hasMore) {

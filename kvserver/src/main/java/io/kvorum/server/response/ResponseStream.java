@@ -24,6 +24,7 @@ public abstract class ResponseStream {
 
   private @Nullable MessageSize announced; // while its placeholder passes the interceptors
   private volatile boolean isApplied;
+  private volatile @Nullable Executor compressionPool; // null unless responses are compressed
   private final List<StreamTracer> tracers = new ArrayList<>(2);
 
   /// The size of a message.
@@ -59,6 +60,26 @@ public abstract class ResponseStream {
   ///
   /// @param status what the client receives, if it can still be reached
   protected abstract void abort(Status status);
+
+  /// Returns whether the transport passes on the flag that marks a message as compressed.
+  protected boolean supportsCompression() {
+    return false;
+  }
+
+  /// Has each message compressed with gzip on `pool`, if it is all in one piece. Must be called
+  /// before the call's handler starts. Returns false if the transport does not support that.
+  public final boolean tryCompress(Executor pool) {
+    if (supportsCompression()) {
+      Context call = Context.current();
+      compressionPool = task -> call.run(() -> pool.execute(task));
+    }
+    return supportsCompression();
+  }
+
+  /// Thread-safe.
+  final Optional<Executor> compressionPool() {
+    return Optional.ofNullable(compressionPool);
+  }
 
   protected boolean isFinished() {
     return account().isFinished();

@@ -96,6 +96,11 @@ final class GrpcStream extends CallStream {
   }
 
   @Override
+  protected boolean supportsCompression() {
+    return true;
+  }
+
+  @Override
   public void onRejected(Consumer<Rejection> listener) {
     rejectionListener = listener;
     if (rejection != null) {

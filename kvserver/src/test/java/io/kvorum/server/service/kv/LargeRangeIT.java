@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.ClientStreamTracer;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
+import io.grpc.stub.ClientCalls;
 import io.kvorum.lease.TimeToLiveResult;
 import io.kvorum.mvcc.LeaseRecord;
 import io.kvorum.proto.etcd.KVGrpc;
@@ -35,6 +37,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -108,6 +111,49 @@ class LargeRangeIT {
     RangeResponse response = KVGrpc.newBlockingStub(fixture.channel()).range(ALL);
 
     assertThat(response).isEqualTo(ExpectedResponses.expected(fixture, ALL));
+  }
+
+  /// The keys take more than a first piece usually may.
+  @Test
+  void compressedRequests_responsesOfAnySize_areCompressedIfMemoryIsSpare() throws Exception {
+    fixture.close();
+    fixture = ApiServerFixture.in(directory.resolve("other"));
+    ByteString text = ByteString.copyFromUtf8("text ".repeat(200_000));
+    IntStream.range(0, 20).forEach(i -> fixture.put("large-" + i, text));
+    fixture.put("small", text.substring(0, 2_000));
+    RangeRequest small = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("small")).build();
+
+    assertThat(wireBytesOfCompressed(small)).isLessThan(200);
+    assertThat(wireBytesOfCompressed(ALL)).isLessThan(200_000);
+    try (HeldMemory _ = fixture.reserveAll()) {
+      assertThat(wireBytesOfCompressed(ALL)).isGreaterThan(20_000_000);
+    }
+  }
+
+  /// Checks the response to a compressed request, and returns its size on the wire.
+  private long wireBytesOfCompressed(RangeRequest request) {
+    AtomicLong wireBytes = new AtomicLong();
+    ClientStreamTracer.Factory counter =
+        new ClientStreamTracer.Factory() {
+          @Override
+          public ClientStreamTracer newClientStreamTracer(
+              ClientStreamTracer.StreamInfo info, Metadata headers) {
+            return new ClientStreamTracer() {
+              @Override
+              public void inboundWireSize(long bytes) {
+                wireBytes.addAndGet(bytes);
+              }
+            };
+          }
+        };
+    RangeResponse response =
+        ClientCalls.blockingUnaryCall(
+            fixture.channel(),
+            KVGrpc.getRangeMethod(),
+            CallOptions.DEFAULT.withCompression("gzip").withStreamTracerFactory(counter),
+            request);
+    assertThat(response.equals(ExpectedResponses.expected(fixture, request))).isTrue();
+    return wireBytes.get();
   }
 
   @Test
