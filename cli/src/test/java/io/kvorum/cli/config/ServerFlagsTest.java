@@ -117,6 +117,7 @@ class ServerFlagsTest {
     assertThat(config.get(WATCH_PROGRESS_NOTIFY_INTERVAL)).isEqualTo(Duration.ofMinutes(10));
     assertThat(run().logging()).isEqualTo(LogConfig.defaults());
     assertThat(config.get(FEATURE_GATES).isEnabled("FastLeaseKeepAlive")).isTrue();
+    assertThat(config.get(FEATURE_GATES).isEnabled("NonBlockingDefrag")).isTrue();
     assertThat(config.get(ETCD_VERSION)).isEqualTo("3.7.0");
   }
 

@@ -27,7 +27,7 @@ public record FeatureGates(NavigableMap<String, Boolean> states) {
 
   /// Gates that are enabled by default.
   private static final List<String> BETA =
-      List.of("TxnModeWriteWithSharedBuffer", "FastLeaseKeepAlive");
+      List.of("TxnModeWriteWithSharedBuffer", "FastLeaseKeepAlive", "NonBlockingDefrag");
 
   public FeatureGates {
     states = Collections.unmodifiableNavigableMap(new TreeMap<>(states));
