@@ -114,6 +114,19 @@ public final class TestPort implements AutoCloseable {
         grace);
   }
 
+  public static PortLimits withKeepAlive(PortLimits.KeepAlive keepAlive) {
+    return new PortLimits(
+        LIMITS.maxConnections(),
+        64L << 20,
+        64L << 20,
+        LIMITS.maxStreamsPerConnection(),
+        LIMITS.maxMessageBytes(),
+        keepAlive,
+        LIMITS.reusePort(),
+        LIMITS.prefaceTimeout(),
+        LIMITS.gracePeriod());
+  }
+
   public static PortLimits withPrefaceTimeout(Duration timeout) {
     return new PortLimits(
         LIMITS.maxConnections(),
