@@ -73,7 +73,7 @@ final class CallValidationInterceptor implements ServerInterceptor {
         : handlerStarter.start(call, headers, next);
   }
 
-  static boolean requiresLeader(Metadata headers) {
+  private static boolean requiresLeader(Metadata headers) {
     return firstValue(headers, HAS_LEADER).map(ByteBuffer::wrap).filter(TRUE::equals).isPresent();
   }
 

@@ -1,6 +1,8 @@
 package io.kvorum.server.pipeline;
 
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
@@ -8,6 +10,7 @@ import io.grpc.Status;
 import io.kvorum.replica.read.LinearizableReads;
 import io.kvorum.replica.read.ReadFailure;
 import io.kvorum.server.lifecycle.ServerState;
+import io.kvorum.server.response.ResponseStream;
 import io.kvorum.server.rpc.AuditPolicy;
 import io.kvorum.server.rpc.RpcTable;
 import io.kvorum.server.rpc.RpcTable.Trait;
@@ -50,6 +53,19 @@ public record ReadinessInterceptor(
       return next.startCall(call, headers);
     }
     RpcTable.Row row = rpcs.row(call.getMethodDescriptor());
+    boolean isStreamedRead =
+        call.getMethodDescriptor().getType() == MethodType.SERVER_STREAMING
+            && row.is(Trait.APPLICATION)
+            && row.audit() == AuditPolicy.IF_DENIED;
+    return start(current, row, isStreamedRead ? new RefusableCall<>(call) : call, headers, next);
+  }
+
+  private <ReqT, RespT> ServerCall.Listener<ReqT> start(
+      ServerState current,
+      RpcTable.Row row,
+      ServerCall<ReqT, RespT> call,
+      Metadata headers,
+      ServerCallHandler<ReqT, RespT> next) {
     if (current.isServing()) {
       return row.is(Trait.APPLICATION) && row.audit() != AuditPolicy.IF_DENIED
           ? CallValidationInterceptor.reject(call, NOT_EXECUTED)
@@ -62,13 +78,36 @@ public record ReadinessInterceptor(
         && (row.is(Trait.IN_ANY_STATE) || (isWaiting && needsNoQuorum))) {
       return next.startCall(call, headers);
     }
-    if (isWaiting && CallValidationInterceptor.requiresLeader(headers)) {
-      return CallValidationInterceptor.reject(call, GrpcErrors.NO_LEADER);
-    }
     // Methods that are audited only if denied write no data, so clients can retry them after any
-    // UNAVAILABLE status, and can be told the real reason.
+    // UNAVAILABLE status, and can be told the real reason. That is never `no leader`, after which
+    // etcd's client gives up a watch.
     boolean isRead = row.audit() == AuditPolicy.IF_DENIED;
     return CallValidationInterceptor.reject(call, isRead ? statusOf(current) : NOT_EXECUTED);
+  }
+
+  /// etcd's client never retries a call with a stream of responses, such as `RangeStream`. But gRPC
+  /// itself retries any call that the transport has refused.
+  private static final class RefusableCall<ReqT, RespT>
+      extends SimpleForwardingServerCall<ReqT, RespT> {
+    private final ResponseStream stream = ResponseStream.current();
+    private boolean hasResponded;
+
+    RefusableCall(ServerCall<ReqT, RespT> call) {
+      super(call);
+    }
+
+    @Override
+    public void sendHeaders(Metadata headers) {
+      hasResponded = true;
+      super.sendHeaders(headers);
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      if (hasResponded || status.getCode() != Status.Code.UNAVAILABLE || !stream.tryRefuse()) {
+        super.close(status, trailers);
+      }
+    }
   }
 
   /// Returns the error that names a state.

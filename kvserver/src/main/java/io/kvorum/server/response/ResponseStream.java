@@ -81,6 +81,12 @@ public abstract class ResponseStream {
     return Optional.ofNullable(compressionPool);
   }
 
+  /// Ends a call that has had no effect and no response, in a way that makes gRPC's client send it
+  /// to another member. Returns false if the transport has no such way. Thread-safe.
+  public boolean tryRefuse() {
+    return false;
+  }
+
   protected boolean isFinished() {
     return account().isFinished();
   }

@@ -10,6 +10,7 @@ import io.kvorum.server.transport.net.PortLimits;
 import io.kvorum.server.transport.net.ReadScheduler;
 import io.kvorum.server.transport.net.RequestReservation;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
@@ -67,6 +68,7 @@ final class GrpcStream extends CallStream {
     long queuedFrames; // frames of complete messages not yet requested by the handler
     long chargedBytes;
     boolean isLarge;
+    boolean isTooLarge;
     boolean hasReservation;
   }
 
@@ -111,13 +113,17 @@ final class GrpcStream extends CallStream {
   /// Accounts for a DATA frame. Returns false if the call's input has been rejected and the frame
   /// must be discarded.
   ///
-  /// @param maxMessageBytes the size above which grpc-java rejects a message itself
+  /// @param maxMessageBytes the size above which a message ends the call
   boolean accept(ByteBuf data, int maxMessageBytes) {
-    if (rejection != null) {
+    if (rejection != null || inboundState.isTooLarge) {
       return false;
     }
     position += data.readableBytes();
     advance(data, maxMessageBytes);
+    if (inboundState.isTooLarge) {
+      endAsTooLarge(maxMessageBytes);
+      return false;
+    }
     // Each frame still queued for the handler has at least one unconsumed byte.
     inboundState.queuedFrames =
         Math.min(inboundState.queuedFrames, unconsumedBytes() - data.readableBytes());
@@ -137,6 +143,15 @@ final class GrpcStream extends CallStream {
       reserve();
     }
     return true;
+  }
+
+  /// grpc-java would cancel a stream whose response has begun, without a status.
+  private void endAsTooLarge(int maxMessageBytes) {
+    Status status =
+        Status.RESOURCE_EXHAUSTED.withDescription(
+            "gRPC message exceeds maximum size %d: %d"
+                .formatted(maxMessageBytes, inboundState.length));
+    context.executor().execute(() -> abort(status));
   }
 
   /// Returns whether the last frame has ended in the middle of a message.
@@ -203,9 +218,11 @@ final class GrpcStream extends CallStream {
             inboundState.prefixBytes++ == 0 ? 0 : (inboundState.length << Byte.SIZE) | next;
         if (inboundState.prefixBytes == PREFIX_BYTES) {
           inboundState.remainingBytes = inboundState.length;
-          inboundState.isLarge =
-              RequestReservation.isLarge(inboundState.length)
-                  && inboundState.length <= maxMessageBytes;
+          if (inboundState.length > maxMessageBytes) {
+            inboundState.isTooLarge = true;
+            return;
+          }
+          inboundState.isLarge = RequestReservation.isLarge(inboundState.length);
           if (inboundState.isLarge) {
             setWindow(0);
           }
@@ -324,7 +341,32 @@ final class GrpcStream extends CallStream {
       writeTrailers(status);
     }
     cancelCall();
-    reset();
+    reset(Http2Error.NO_ERROR);
+  }
+
+  /// A client retries a refused stream once. The `GOAWAY` before it takes this connection out of
+  /// the client's rotation until it has reconnected, so that the retry goes to another member.
+  @Override
+  public boolean tryRefuse() {
+    context.executor().execute(this::refuse); // grpc-java may still be creating the call
+    return true;
+  }
+
+  private void refuse() {
+    if (encoder.connection().stream(stream.id()) == null) {
+      return;
+    }
+    if (!encoder.connection().goAwaySent()) {
+      var unused =
+          encoder.writeGoAway(
+              context,
+              encoder.connection().remote().lastStreamCreated(),
+              Http2Error.NO_ERROR.code(),
+              Unpooled.EMPTY_BUFFER,
+              context.newPromise());
+    }
+    cancelCall();
+    reset(Http2Error.REFUSED_STREAM);
   }
 
   /// grpc-java has no way to end a call whose data is still queued, and does not notice that Netty
@@ -341,14 +383,12 @@ final class GrpcStream extends CallStream {
   /// returns no more credit for the stream. A proxy that is forwarding a large request would wait
   /// for that forever, with its client's other calls behind it.
   void onEndedBeforeClient() {
-    context.executor().execute(this::reset); // Netty is in the middle of a flush
+    context.executor().execute(() -> reset(Http2Error.NO_ERROR)); // Netty is still flushing
   }
 
-  private void reset() {
+  private void reset(Http2Error error) {
     if (encoder.connection().stream(stream.id()) != null) {
-      var unused =
-          encoder.writeRstStream(
-              context, stream.id(), Http2Error.NO_ERROR.code(), context.newPromise());
+      var unused = encoder.writeRstStream(context, stream.id(), error.code(), context.newPromise());
       stream.close(); // otherwise Netty retains the data until the reset can be written
       context.channel().flush();
     }

@@ -45,6 +45,18 @@ class EarlyEndIT {
   }
 
   @Test
+  void handlerEndsTheCall_clientIsStillSending_getsTheStatusAndThenAResetWithoutError()
+      throws Exception {
+    try (TestPort port = new TestPort(TestPort.LIMITS, OK);
+        RawHttp2 client = new RawHttp2(port.address()).sendPreface()) {
+      client.request(1, "POST", "/etcdserverpb.KV/Unknown", GRPC, 0);
+
+      assertThat(client.readResponse(1).trailers().getInt("grpc-status")).isEqualTo(12);
+      assertThat(client.readUntil(RST_STREAM).payload().asReadOnlyByteBuffer().getInt()).isZero();
+    }
+  }
+
+  @Test
   void watcherStopsAnsweringPings_timeoutPasses_connectionIsClosedWithoutCancelingTheWatch()
       throws Exception {
     PortLimits.KeepAlive everySecond =
