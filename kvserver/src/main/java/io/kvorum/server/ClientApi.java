@@ -141,7 +141,10 @@ final class ClientApi {
     MemberId self = replica.self();
     var headers =
         new ResponseHeaders(
-            replica.storage().identity().clusterId(), self, () -> replica.raft().status().term());
+            replica.storage().identity().clusterId(),
+            self,
+            () -> replica.raft().status().term(),
+            () -> replica.raft().status().leader().map(MemberId::value).orElse(0L));
     var reads =
         new ReadIndexBarrier(
             metrics.requests().instrumentReads(readIndex), replica, server.clients.loops());

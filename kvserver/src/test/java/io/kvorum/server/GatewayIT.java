@@ -72,7 +72,7 @@ class GatewayIT {
     assertThat(put.body())
         .matches(
             "\\{\"header\":\\{\"cluster_id\":\"\\d+\",\"member_id\":\"\\d+\",\"revision\":\"2\","
-                + "\"raft_term\":\"\\d+\"}}");
+                + "\"raft_term\":\"\\d+\",\"leader_id\":\"\\d+\"}}");
     assertThat(withoutHeader(range.body()))
         .isEqualTo(
             "{\"kvs\":[{\"key\":\"YQ==\",\"create_revision\":\"2\",\"mod_revision\":\"2\","

@@ -30,6 +30,9 @@ final class CliComparison implements AutoCloseable {
   private static final Pattern SECONDS_LEFT =
       Pattern.compile("(?<=remaining\\(|\"ttl\":|\"TTL\" : )\\d+");
 
+  /// etcdctl knows this field from 3.8 on.
+  static final Pattern LEADER_ID = Pattern.compile(",\"leader_id\":(\\d+|\"\\p{XDigit}+\")");
+
   /// The random suffix of a lock key.
   private static final Pattern LOCK_KEY = Pattern.compile("(?<=/)[0-9a-f]{12,16}\\b");
 
@@ -147,6 +150,7 @@ final class CliComparison implements AutoCloseable {
 
     private String maskIds(String text) {
       String same = LOG_LINE.matcher(text).replaceAll("");
+      same = LEADER_ID.matcher(same).replaceAll("");
       for (Map.Entry<String, Long> id : ids.entrySet()) {
         // Short lease IDs are padded with zeros, short member IDs with spaces.
         same =

@@ -59,7 +59,9 @@ class ClusterCliParityIT {
   }
 
   private static String maskVolatileValues(String text) {
-    return VOLATILE_VALUES.matcher(text).replaceAll("{}");
+    return VOLATILE_VALUES
+        .matcher(CliComparison.LEADER_ID.matcher(text).replaceAll(""))
+        .replaceAll("{}");
   }
 
   private void assertSame(String... args) throws Exception {

@@ -54,6 +54,7 @@ final class GatewayComparison implements AutoCloseable {
               .matcher(body)
               .replaceAll(
                   part -> part.group(1) == null ? "" : Matcher.quoteReplacement(part.group()));
+      same = same.replaceAll(",\"leader_id\":\"\\d+\"", ""); // etcd has it from 3.8 on
       for (String name : Stream.concat(Stream.of(TERM), Stream.of(volatileFields)).toList()) {
         same = same.replaceAll("(?<=\"" + name + "\":)" + VALUE, "…");
       }

@@ -30,6 +30,9 @@ record ServerIdentity(long clusterId, long memberId) {
     if (header.getRaftTerm() > 0) {
       masked.setRaftTerm(1);
     }
+    if (header.getLeaderId() == memberId) { // etcd has the field from 3.8 on
+      masked.clearLeaderId();
+    }
     return masked.build();
   }
 }

@@ -8,22 +8,31 @@ import java.util.function.LongSupplier;
 public final class ResponseHeaders {
   private final ResponseHeader template;
   private final LongSupplier term;
+  private final LongSupplier leader;
 
-  /// Creates a header factory for a member. `term` supplies the current Raft term.
-  public ResponseHeaders(long clusterId, MemberId member, LongSupplier term) {
+  /// Creates a header factory for a member.
+  ///
+  /// @param term supplies the current Raft term
+  /// @param leader supplies the leader's ID, or 0 if there is none
+  public ResponseHeaders(long clusterId, MemberId member, LongSupplier term, LongSupplier leader) {
     this.template =
         ResponseHeader.newBuilder().setClusterId(clusterId).setMemberId(member.value()).build();
     this.term = term;
+    this.leader = leader;
   }
 
   /// Returns the header for a response at the given store revision.
   public ResponseHeader at(long revision) {
-    return template.toBuilder().setRevision(revision).setRaftTerm(term.getAsLong()).build();
+    return template.toBuilder()
+        .setRevision(revision)
+        .setRaftTerm(term.getAsLong())
+        .setLeaderId(leader.getAsLong())
+        .build();
   }
 
   /// Returns a header without a revision, for membership responses and for watches canceled by a
   /// compaction.
   public ResponseHeader withoutRevision() {
-    return template.toBuilder().setRaftTerm(term.getAsLong()).build();
+    return at(0);
   }
 }

@@ -133,7 +133,7 @@ public final class ApiServerFixture implements AutoCloseable {
       new ThreadPoolExecutor(1, 1, 0, TimeUnit.SECONDS, new ArrayBlockingQueue<>(16));
   public final KvService kv;
   public final MaintenanceService maintenance;
-  public final ResponseHeaders headers = new ResponseHeaders(CLUSTER, MEMBER, () -> TERM);
+  public final ResponseHeaders headers = new ResponseHeaders(CLUSTER, MEMBER, () -> TERM, () -> 0);
 
   private final NettyEventLoops loops = NettyEventLoops.start(1);
   private final ExecutorService backups = Executors.newCachedThreadPool();

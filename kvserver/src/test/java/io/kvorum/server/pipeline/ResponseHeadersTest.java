@@ -9,10 +9,10 @@ import org.junit.jupiter.api.Test;
 
 class ResponseHeadersTest {
   @Test
-  void header_created_hasClusterIdMemberIdAndCurrentTerm() {
+  void header_created_hasTheIdsAndTheCurrentTermAndLeader() {
     AtomicLong term = new AtomicLong(3);
     ResponseHeaders headers =
-        new ResponseHeaders(0x8000_0000_0000_0001L, new MemberId(17), term::get);
+        new ResponseHeaders(0x8000_0000_0000_0001L, new MemberId(17), term::get, () -> 18);
     term.set(4);
 
     ResponseHeader header = headers.at(99);
@@ -23,6 +23,7 @@ class ResponseHeadersTest {
                 .setClusterId(0x8000_0000_0000_0001L)
                 .setMemberId(17)
                 .setRaftTerm(4)
+                .setLeaderId(18)
                 .setRevision(99)
                 .build());
     assertThat(headers.withoutRevision()).isEqualTo(header.toBuilder().clearRevision().build());

@@ -27,7 +27,7 @@ class WatchResponseEncoderTest {
       new WatchMessage.Recipient(5, true, true);
 
   private final WatchResponseEncoder encoder =
-      new WatchResponseEncoder(new ResponseHeaders(11, new MemberId(12), () -> 3), LIMIT);
+      new WatchResponseEncoder(new ResponseHeaders(11, new MemberId(12), () -> 3, () -> 0), LIMIT);
 
   private static EncodedEvent event(int valueBytes, int previousBytes) {
     KeyValue kv = keyValue(valueBytes);

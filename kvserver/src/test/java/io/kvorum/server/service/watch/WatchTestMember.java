@@ -85,7 +85,7 @@ final class WatchTestMember implements AutoCloseable {
     WatchService service =
         new WatchService(
             hub,
-            new ResponseHeaders(CLUSTER_ID, new MemberId(MEMBER_ID), () -> TERM),
+            new ResponseHeaders(CLUSTER_ID, new MemberId(MEMBER_ID), () -> TERM, () -> 0),
             loops,
             new ProgressNotifyScheduler(timer, () -> 0.5, progressInterval),
             new WatchService.SendOptions(
