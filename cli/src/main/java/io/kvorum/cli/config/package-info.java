@@ -6,6 +6,13 @@
 /// [io.kvorum.server.config.Settings]. Decision record 2 explains why they are not parsed by a
 /// library. Whatever they ignore becomes a `Doubt`, which stops the start if it has an `Effect` on
 /// the data (decision 33).
+///
+/// The environment is weaker evidence than a flag or a file, because images, unit files, and
+/// scripts share it. An ignored variable therefore counts only where no flag or file has chosen a
+/// value.
+///
+/// In the file, Kvorum's own durations have units. etcd's stay in nanoseconds, because programs
+/// such as k3s generate them.
 @NullMarked
 package io.kvorum.cli.config;
 

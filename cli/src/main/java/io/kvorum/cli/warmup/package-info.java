@@ -3,6 +3,11 @@
 ///
 /// Start at [ScratchWarmUp]. It starts a [ScratchCluster] in this JVM, and runs [SyntheticLoad] in
 /// a child process.
+///
+/// The child process keeps the client side of gRPC out of the JIT's profiles, and returns its
+/// memory when it exits. The scratch members use TLS and authentication if the real member does,
+/// but never its keys, because a token that they signed would be valid for the real cluster. Local
+/// users can connect to them, but they have none of the real data.
 @NullMarked
 package io.kvorum.cli.warmup;
 

@@ -12,6 +12,9 @@
 ///
 /// A server is started and closed on its `ServerRunner`'s thread. Everything else runs on the
 /// application's threads, and `EmbeddedCluster` serializes the calls that start or stop members.
+///
+/// A class loader does not isolate logger names and system properties, so gRPC and Netty are also
+/// relocated at build time.
 @NullMarked
 package io.kvorum.embedded.runtime;
 

@@ -24,6 +24,18 @@
 /// - Restoring, in the command line: [Timeline] selects the objects by their names, after
 ///   [TimeResolver] has turned any time into a revision. Then [ArchiveRestore] → [ArchiveReader]
 ///   loads the base from [ObjectDownloader], and [SegmentReplayer] applies the changes.
+///
+/// A deposed leader's last upload is harmless, because it is committed data too, so an election
+/// needs no new timeline. Every member writes to a directory because that is usually local, and
+/// would otherwise be empty on the machines that survive.
+///
+/// Names are outside input. A name that agrees with the cluster's history is taken for one of its
+/// own, so forged bases count toward `--archive-keep`, and postpone real ones. They cannot shorten
+/// the real history to less than `--archive-min-age`, because the [Pruner] keeps the latest base of
+/// that age that its member has written itself.
+///
+/// Objects that only earlier points need are not read back. Damage is healed only once the new base
+/// is complete, and until then the small and the merged segments stand in for each other.
 @NullMarked
 package io.kvorum.archive;
 

@@ -24,6 +24,15 @@
 ///   them in the record, raises the [SourceFence], and copies the source's last writes.
 ///
 /// [StandbyGate] refuses the calls that a standby cannot serve.
+///
+/// An exception on `apply` stops every member, and again after each restart. The leader therefore
+/// checks the source's responses against the standby's [Capacity] before it proposes them.
+///
+/// A standby connects only to the endpoints in `--standby-of`. The URLs that the source advertises
+/// often lead nowhere from another site, and would receive the root password.
+///
+/// While it does not follow, a standby refuses linearizable reads, but stays ready. A load balancer
+/// must not lose it just when its source has died.
 @NullMarked
 package io.kvorum.standby;
 

@@ -23,6 +23,25 @@
 ///                                                              ├→ MessageConnection
 /// inbound:   PeerServer → InboundHandshakeHandler ─────────────┘
 /// ```
+///
+/// **Handshakes.** Both sides validate a handshake, or a member that has lost its vote could vote
+/// again over a connection that a peer opened. The dialer persists the peer's identity before it
+/// sends, and the acceptor sends nothing until then. A failed dial closes nothing: unless the
+/// dialer has restarted, the acceptor keeps the old connection until a message arrives on the new
+/// one.
+///
+/// **Unknown peers.** At a limit, the oldest or largest of their connections is closed instead of
+/// the newest, so idle ones cannot lock out a real member. An introduction gives its sender no new
+/// power, because whoever passes the handshake could also append a membership change as a leader. A
+/// member whose incarnation has no ID ignores introductions. Its directory may have been wiped, and
+/// a new peer has no record that would show that.
+///
+/// **TLS.** A member can have both plaintext and TLS URLs, so that a running cluster can be
+/// migrated. It starts sending on an inbound plaintext connection only while it or that peer has a
+/// plaintext URL, and with only TLS URLs, it ignores an introduction that arrives in plaintext.
+///
+/// A message of an unknown type is skipped, so that a later release can add one. A member whose
+/// heap is too small for an entry keeps closing the connection until it gets a larger heap.
 @NullMarked
 package io.kvorum.raft.peer;
 

@@ -7,6 +7,10 @@
 /// carries decoded messages, and the [io.kvorum.raft.snapshot.SnapshotStore] defines the file
 /// contents. Start reading at [io.kvorum.raft.snapshot.SnapshotSender] and
 /// [io.kvorum.raft.snapshot.SnapshotReceiver].
+///
+/// The sender offers a list of files, and the receiver replies with those that it has from an
+/// earlier attempt (raft-S9). Another sender has other files, so a change of leader starts the
+/// transfer over. If the receiver's verification fails, the sender verifies its own copy.
 @NullMarked
 package io.kvorum.raft.snapshot;
 

@@ -10,6 +10,15 @@
 ///
 /// Applying an entry is deterministic: it must not depend on clocks, randomness or hash iteration
 /// order.
+///
+/// During a large command, the applier yields to serve keep-alives (decision 9). A lease changes
+/// only after all of its keys have, and that batch is published before the next yield, so no client
+/// learns that a lease is gone while its keys exist.
+///
+/// An embedded member applies no entry before it has synced it (decision 35). Holding back a flush
+/// takes a callback from RocksDB's threads, which cannot reach an application's own class loader.
+/// Pausing RocksDB's background work instead would wait for a running compaction, which a stalled
+/// disk has stopped too.
 @NullMarked
 package io.kvorum.replica.apply;
 

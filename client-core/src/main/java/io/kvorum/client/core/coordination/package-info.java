@@ -7,6 +7,9 @@
 /// abstracts over the client and the server.
 ///
 /// Internal, like the rest of `client-core`. Start reading at [Session].
+///
+/// A lost response never enqueues a client twice. If an earlier attempt may still be in flight, the
+/// session does not reuse its key.
 @NullMarked
 package io.kvorum.client.core.coordination;
 

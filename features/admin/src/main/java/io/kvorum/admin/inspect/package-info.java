@@ -13,6 +13,11 @@
 /// - Values: [ValueFormatter] decodes Kubernetes objects, and masks Secrets.
 /// - Backups: [BackupInspector] offers history, diff, and rollback in the command line's own
 ///   process.
+///
+/// Permissions filter a result instead of rejecting the call, or a user with one prefix could not
+/// list the root. Values are decoded here, so that a search sees their text, but clients compute
+/// the diffs, which takes quadratic time. Masking Secrets prevents accidents, and is not access
+/// control.
 @NullMarked
 package io.kvorum.admin.inspect;
 

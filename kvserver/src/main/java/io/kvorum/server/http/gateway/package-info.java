@@ -6,6 +6,11 @@
 /// requests, and [GatewayResponseWriter] writes the responses with backpressure.
 ///
 /// All per-call state is confined to the connection's event loop.
+///
+/// Each message of a stream is one HTTP/1.1 chunk, because clients such as OpenStack's etcd3gw
+/// parse every chunk as a document. A chunk starts with its size, so a large message is converted
+/// twice, first to count its bytes. If only an upper bound is known, the chunk is padded with
+/// spaces.
 @NullMarked
 package io.kvorum.server.http.gateway;
 

@@ -19,6 +19,11 @@
 /// * An *incarnation* is one life of a cluster, from its bootstrap, restore, or forced recovery.
 ///   Incarnations can have the same cluster and member IDs, but different data (decision 20).
 /// * A member's *predecessor* is the entry of the membership that has its peer URLs or its name.
+///
+/// An empty directory takes an initial member's ID only if every other voter confirms that it was
+/// never used. With only a majority, two wiped members of three would confirm each other. Members
+/// that were added later are not in `--initial-cluster`, but keep dialing their peers, so the
+/// initial members listen for a few seconds before they bootstrap.
 @NullMarked
 package io.kvorum.server.recovery.replacement;
 
