@@ -10,7 +10,6 @@ exclude_docs: |
   /build
   /hooks.py
   /requirements.txt
-not_in_nav: /decisions/0*.md
 
 validation:
   omitted_files: warn
@@ -103,7 +102,23 @@ nav:
   - Internals:
       - ARCHITECTURE.md
       - internals/raft.md
-      - decisions/index.md
+      - Design decisions:
+          - Overview: decisions/index.md
+          - decisions/structure.md
+          - decisions/consensus.md
+          - decisions/storage.md
+          - decisions/large-stores.md
+          - decisions/clients.md
+          - Overload: decisions/0013-overload.md
+          - decisions/recovery.md
+          - decisions/settings.md
+          - decisions/backups.md
+          - decisions/admin.md
+          - decisions/migration.md
+          - The distribution: decisions/0021-distribution.md
+          - The warm-up: decisions/0036-warm-up.md
+          - decisions/java.md
+          - decisions/testing.md
       - CONTRIBUTING.md
       - RELEASING.md
       - Testing:
