@@ -65,7 +65,7 @@
     <module>benchmarks</module>
   </modules>
 
-  <!-- All dependency versions. docs/decisions/0001-modules-and-libraries.md explains the runtime libraries. -->
+  <!-- All dependency versions. Decision 1 explains the runtime libraries. -->
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- A placeholder, until the project has a public repository. See RELEASING.md. -->

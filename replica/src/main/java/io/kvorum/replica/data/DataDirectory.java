@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /// A member's data directory: its lock, its identity, and the locations of the log and the database
-/// (docs/decisions/0007-data-directory.md).
+/// (decision 7).
 ///
 /// Opening it acquires an exclusive lock, held until [#close()] or process exit. If the directory
 /// is new or an earlier bootstrap was interrupted, [#bootstrap()] is present; the caller must then

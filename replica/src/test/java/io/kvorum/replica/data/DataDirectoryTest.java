@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Checks docs/decisions/0007-data-directory.md, and raft-RC6, raft-M12.
+/// Checks decision 7, and raft-RC6, raft-M12.
 class DataDirectoryTest {
   private static final long CLUSTER = 0xbabc_9795_b64f_03e3L;
   private static final MemberId MEMBER = new MemberId(0x0628_170c_800d_bceeL);
