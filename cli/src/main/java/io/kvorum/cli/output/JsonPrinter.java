@@ -42,7 +42,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param hex whether membership responses show cluster and member IDs in hexadecimal
 record JsonPrinter(PrintStream out, boolean hex) implements Printer {
-  private static final Set<String> ID_FIELDS = Set.of("cluster_id", "member_id", "ID");
+  private static final Set<String> ID_FIELDS = Set.of("cluster_id", "member_id", "leader_id", "ID");
 
   private static final JsonFactory JSON =
       new JsonFactoryBuilder()
