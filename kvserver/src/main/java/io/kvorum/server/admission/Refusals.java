@@ -32,8 +32,8 @@ public final class Refusals {
     OVERLOAD,
     /// A write was delayed, but not rejected, because the member is behind.
     THROTTLED,
-    /// A large request or response was delayed for seconds because other clients held the memory,
-    /// or a backup had to wait because the maximum number of backups were running.
+    /// A large request was delayed for seconds because other clients held the memory, or a backup
+    /// had to wait because the maximum number of backups were running.
     STARVED,
     /// A connection was refused or displaced at the connection limit.
     CONNECTIONS,

@@ -9,7 +9,7 @@ import java.util.function.BooleanSupplier;
 /// gone or stuck. Clients that are merely slow are limited by the memory budgets instead.
 ///
 /// A call can stall only while it waits for its client, either to send the rest of a request, or to
-/// read a response that pins reserved memory or a snapshot. It never stalls while it waits for the
+/// read a response that pins spare memory or a snapshot. It never stalls while it waits for the
 /// member, or with only a few small responses queued.
 ///
 /// Confined to the call's event loop.

@@ -15,10 +15,10 @@
 /// (`EagerProgress`).
 ///
 /// The `apply` thread writes to the ring buffer, all stream state is confined to the stream's event
-/// loop, and history readers own no state. Only `WatchHub`, `AsyncHistoryReader`,
-/// `ChunkedEventReader` and the `WatchLoop` wakeup involve multiple threads; the rest is
-/// single-threaded and free of randomness and I/O. The package depends only on [io.kvorum.mvcc].
-/// Start with [io.kvorum.mvcc.watch.WatchHub].
+/// loop, and history readers own no state. Only `WatchHub`, `AsyncHistoryReader`, `EventCursor` and
+/// the `WatchLoop` wakeup involve multiple threads; the rest is single-threaded and free of
+/// randomness and I/O. The package depends only on [io.kvorum.mvcc]. Start with
+/// [io.kvorum.mvcc.watch.WatchHub].
 @NullMarked
 package io.kvorum.mvcc.watch;
 

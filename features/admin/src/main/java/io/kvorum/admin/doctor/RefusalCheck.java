@@ -103,7 +103,7 @@ final class RefusalCheck {
       case STARVED ->
           new Explanation(
               WARNING,
-              "delayed a large message or a backup because other clients held what it needs",
+              "delayed a large request or a backup because other clients held what it needs",
               "Look in `kvorum ctl clients` for clients whose calls do not finish. If they are only"
                   + " on a slow link, give the member more memory.");
       case CONNECTIONS ->
@@ -122,9 +122,8 @@ final class RefusalCheck {
           new Explanation(
               WARNING,
               "ended a call to free the memory or disk space that it held",
-              "Have that client read its responses sooner, or paginate large ranges. If it is only"
-                  + " on a slow link, give the member more memory, and raise"
-                  + " --kvorum-read-memory-bytes.");
+              "Have that client read its responses sooner, or paginate large ranges. If it only"
+                  + " uploads over a slow link, give the member more memory.");
       case FLOOD ->
           new Explanation(
               INFO,

@@ -20,7 +20,7 @@ import java.util.Map;
 /// @param maxConnections the maximum number of open connections, including the reserve for probes
 ///   and operators
 /// @param memoryBytes the limit of client memory (decision 13)
-/// @param responseBytes the limit of what responses can reserve
+/// @param responseBytes the limit of the spare memory for responses
 /// @param maxStreamsPerConnection the maximum number of concurrent HTTP/2 streams per connection
 /// @param maxMessageBytes the maximum inbound gRPC message size
 /// @param prefaceTimeout the deadline for a connection's first complete request head or SETTINGS
