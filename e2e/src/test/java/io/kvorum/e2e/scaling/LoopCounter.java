@@ -36,7 +36,7 @@ public final class LoopCounter {
   }
 
   /// Returns a thread's index in [#THREADS], or -1 if it is not metered.
-  public static int indexOf(String threadName) {
+  private static int indexOf(String threadName) {
     for (int i = 0; i < THREADS.length; i++) {
       if (THREADS[i].endsWith("-")
           ? threadName.startsWith(THREADS[i])

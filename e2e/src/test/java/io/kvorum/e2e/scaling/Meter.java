@@ -33,9 +33,7 @@ final class Meter implements AutoCloseable {
     /// Loop iterations, for each method on each thread.
     ITERATIONS,
     /// The same without Netty and gRPC, whose work depends on how the kernel divides the bytes.
-    OWN_ITERATIONS,
-    /// Nanoseconds of CPU time, for each thread.
-    CPU_NANOS
+    OWN_ITERATIONS
   }
 
   private record Agent(Socket socket, DataInputStream in) {}

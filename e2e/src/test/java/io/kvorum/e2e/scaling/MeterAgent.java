@@ -23,9 +23,6 @@ import java.lang.constant.MethodTypeDesc;
 import java.lang.instrument.ClassFileTransformer;
 import java.lang.instrument.Instrumentation;
 import java.lang.instrument.UnmodifiableClassException;
-import java.lang.management.ManagementFactory;
-import java.lang.management.ThreadInfo;
-import java.lang.management.ThreadMXBean;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.security.ProtectionDomain;
@@ -36,7 +33,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The part of a [Meter] that runs in a member's JVM. It connects to the test, and responds to each
@@ -45,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// Code can only take longer on a larger input by looping or by recursing. To count operations, the
 /// agent therefore inserts a call to [LoopCounter] before each backward branch, and before each
 /// call of a method to itself. That covers Kvorum, its libraries, and the JDK's collections, but
-/// neither native code nor array copies, which only the CPU time reveals.
+/// neither native code nor array copies.
 public final class MeterAgent implements ClassFileTransformer {
   private static final ClassDesc COUNTER = ClassDesc.of(LoopCounter.class.getName());
   private static final MethodTypeDesc COUNT = MethodTypeDesc.of(CD_void, CD_int);
@@ -73,7 +69,6 @@ public final class MeterAgent implements ClassFileTransformer {
   private final String[] methodNames = new String[LoopCounter.COUNTS[0].length];
   private final AtomicInteger methodCount = new AtomicInteger();
   private final long[][] reported = new long[LoopCounter.THREADS.length][methodNames.length];
-  private final Map<String, Long> reportedCpuNanos = new HashMap<>();
 
   private final boolean countsNetwork;
 
@@ -88,16 +83,10 @@ public final class MeterAgent implements ClassFileTransformer {
       throws IOException, UnmodifiableClassException {
     String[] parts = options.split(",", -1);
     MeterAgent agent = new MeterAgent(parts[0].equals("ITERATIONS"));
-    boolean countsLoops = parts[0].endsWith("ITERATIONS");
-    if (countsLoops) {
-      agent.install(instrumentation);
-    }
+    agent.install(instrumentation);
     Socket test = new Socket(InetAddress.getLoopbackAddress(), Integer.parseInt(parts[1]));
     test.setTcpNoDelay(true);
-    Thread.ofPlatform()
-        .daemon()
-        .name("meter")
-        .start(() -> serve(test, countsLoops ? agent::newIterations : agent::newCpuNanos));
+    Thread.ofPlatform().daemon().name("meter").start(() -> agent.serve(test));
   }
 
   private void install(Instrumentation instrumentation) throws UnmodifiableClassException {
@@ -118,11 +107,11 @@ public final class MeterAgent implements ClassFileTransformer {
     }
   }
 
-  private static void serve(Socket test, Supplier<Map<String, Long>> newWork) {
+  private void serve(Socket test) {
     try (test) {
       var out = new DataOutputStream(new BufferedOutputStream(test.getOutputStream()));
       while (test.getInputStream().read() >= 0) {
-        Map<String, Long> work = newWork.get();
+        Map<String, Long> work = newIterations();
         out.writeInt(work.size());
         for (Map.Entry<String, Long> entry : work.entrySet()) {
           out.writeUTF(entry.getKey());
@@ -145,19 +134,6 @@ public final class MeterAgent implements ClassFileTransformer {
           work.merge(place, total - reported[thread][method], Long::sum);
           reported[thread][method] = total;
         }
-      }
-    }
-    return work;
-  }
-
-  private Map<String, Long> newCpuNanos() {
-    ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-    Map<String, Long> work = new HashMap<>();
-    for (ThreadInfo thread : threads.getThreadInfo(threads.getAllThreadIds())) {
-      if (thread != null && LoopCounter.indexOf(thread.getThreadName()) >= 0) {
-        long total = threads.getThreadCpuTime(thread.getThreadId());
-        Long previous = reportedCpuNanos.put(thread.getThreadName(), total);
-        work.put(thread.getThreadName(), total - (previous == null ? 0 : previous));
       }
     }
     return work;

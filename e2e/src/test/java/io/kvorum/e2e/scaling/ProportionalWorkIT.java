@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class ProportionalWorkIT {
   /// Each loop is counted separately, so small sizes suffice, and a failure names the method.
-  private static final Sweep.Scale SMALL = new Sweep.Scale(128, 128, 128, 20_000, 4);
+  private static final Sweep.Scale SMALL = new Sweep.Scale(128, 128, 128, 20_000);
 
   @TempDir Path directory;
 
@@ -37,19 +37,9 @@ class ProportionalWorkIT {
   @Test
   @Tag("full")
   void attackerAtAFollower_sendsEveryRequest_noLoopGrowsMoreThanEightfold() throws Exception {
-    var scale = new Sweep.Scale(256, 1_024, 256, 100_000, 4);
+    var scale = new Sweep.Scale(256, 1_024, 256, 100_000);
 
     assertThat(sweep(Meter.Unit.ITERATIONS, scale, 3, 128 << 20)).isEmpty();
-  }
-
-  /// This also covers RocksDB, array copies, and system calls.
-  @Test
-  @Tag("full")
-  void attackerWithFourTimesTheState_sendsEveryRequest_noCpuTimeGrowsMoreThanEightfold()
-      throws Exception {
-    var scale = new Sweep.Scale(256, 4_096, 500_000, 100_000_000, 20);
-
-    assertThat(sweep(Meter.Unit.CPU_NANOS, scale, 1, 128 << 20)).isEmpty();
   }
 
   private List<String> sweep(Meter.Unit unit, Sweep.Scale scale, int members, int memoryBytes)

@@ -31,6 +31,9 @@ final class Sweep {
   private static final int RUNS_AT_FIRST_SIZE = 2;
   private static final int MAX_RUNS_AT_SECOND_SIZE = 5;
 
+  /// The loop iterations that one more byte of response justifies.
+  private static final int WORK_PER_RESPONSE_BYTE = 4;
+
   /// A long read returns to the event loop between its steps. That is paid for, as long as the
   /// steps themselves, which the pools charge to the client, take this many times as much work.
   private static final int POOL_WORK_PER_LOOP_WORK = 20;
@@ -46,14 +49,13 @@ final class Sweep {
   private final Map<String, Work> atFirstSize = new HashMap<>();
   private final List<String> findings = new ArrayList<>();
 
-  /// The sizes and the tolerances, which are in the meter's unit.
+  /// The sizes and the tolerances, which are in loop iterations.
   ///
   /// @param size the first size of most states, and of large inputs
   /// @param cheapSize the first size of a [cheap][AttackerState#isCheap] state
   /// @param requestNoise by how much the work of a small request can vary
   /// @param batchNoise the same for a batch
-  /// @param workPerByte the work that one more byte of response justifies
-  record Scale(int size, int cheapSize, long requestNoise, long batchNoise, long workPerByte) {}
+  record Scale(int size, int cheapSize, long requestNoise, long batchNoise) {}
 
   private record Work(Map<String, Long> byPlace, long responseBytes) {
     long at(String place) {
@@ -219,7 +221,7 @@ final class Sweep {
     int growth = kind == Kind.REQUEST ? 2 : 8;
     long noise = kind == Kind.REQUEST ? scale.requestNoise() : scale.batchNoise();
     long paidBytes = Math.max(0, second.responseBytes() - growth * first.responseBytes());
-    long paid = paidBytes * scale.workPerByte() + second.onPools() / POOL_WORK_PER_LOOP_WORK;
+    long paid = paidBytes * WORK_PER_RESPONSE_BYTE + second.onPools() / POOL_WORK_PER_LOOP_WORK;
     return second.byPlace().keySet().stream()
         .filter(place -> !isPool(place) && !place.startsWith(STREAM_TABLE))
         .filter(place ->

@@ -6,9 +6,9 @@
 /// JVM.
 ///
 /// The gate checks only the counts that do not depend on timing: those of single requests, without
-/// Netty and gRPC. The full tier checks the rest, and also measures CPU time. Work that depends
-/// only on elapsed time is kept out of the counts. The agent disables two timers and skips a busy
-/// wait in Netty's task queue, and the members send few heartbeats.
+/// Netty and gRPC. The full tier checks the rest. Work that depends only on elapsed time is kept
+/// out of the counts. The agent disables two timers and skips a busy wait in Netty's task queue,
+/// and the members send few heartbeats.
 @NullMarked
 package io.kvorum.e2e.scaling;
 
