@@ -1,19 +1,23 @@
 package io.kvorum.cli.admin;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonStreamContext;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.util.DefaultIndenter;
-import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
-import com.fasterxml.jackson.core.util.Separators;
-import java.io.IOException;
 import java.io.StringWriter;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.PrettyPrinter;
+import tools.jackson.core.TokenStreamContext;
+import tools.jackson.core.TokenStreamFactory;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.util.DefaultIndenter;
+import tools.jackson.core.util.DefaultPrettyPrinter;
+import tools.jackson.core.util.Separators;
 
 /// Indents one-line JSON before comparing it, so that the diff shows only the members that changed.
 final class JsonDiff {
@@ -21,17 +25,24 @@ final class JsonDiff {
   private static final int MAX_INDENTED_CHARS = 8 << 20;
 
   private static final JsonFactory JSON =
-      JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
+      JsonFactory.builder().disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES).build();
 
   private static final DefaultIndenter INDENTER = new DefaultIndenter("  ", "\n");
   private static final DefaultPrettyPrinter LAYOUT =
       new DefaultPrettyPrinter(
               Separators.createDefaultInstance()
-                  .withObjectFieldValueSpacing(Separators.Spacing.AFTER)
+                  .withObjectNameValueSpacing(Separators.Spacing.AFTER)
                   .withObjectEmptySeparator("")
                   .withArrayEmptySeparator(""))
           .withObjectIndenter(INDENTER)
           .withArrayIndenter(INDENTER);
+
+  private static final class Indenting extends ObjectWriteContext.Base {
+    @Override
+    public PrettyPrinter getPrettyPrinter() {
+      return LAYOUT.createInstance();
+    }
+  }
 
   private JsonDiff() {}
 
@@ -59,15 +70,14 @@ final class JsonDiff {
       return Optional.of(text);
     }
     StringWriter indented = new StringWriter();
-    try (JsonParser parser = JSON.createParser(text);
-        JsonGenerator generator = JSON.createGenerator(indented)) {
-      generator.setPrettyPrinter(LAYOUT.createInstance());
+    try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), text);
+        JsonGenerator generator = JSON.createGenerator(new Indenting(), indented)) {
       JsonToken first = parser.nextToken();
       if (first == null || !first.isStructStart()) {
         return Optional.empty();
       }
       generator.copyCurrentEvent(parser);
-      while (!parser.getParsingContext().inRoot()) {
+      while (!parser.streamReadContext().inRoot()) {
         if (indented.getBuffer().length() > MAX_INDENTED_CHARS) {
           return Optional.empty();
         }
@@ -75,16 +85,16 @@ final class JsonDiff {
       }
       generator.flush();
       return parser.nextToken() == null ? Optional.of(indented.toString()) : Optional.empty();
-    } catch (IOException _) {
+    } catch (JacksonException _) {
       return Optional.empty();
     }
   }
 
   private static void copyNextToken(
-      JsonParser parser, JsonGenerator generator, boolean isKubernetes) throws IOException {
+      JsonParser parser, JsonGenerator generator, boolean isKubernetes) {
     JsonToken token = parser.nextToken();
     if (token.isNumeric()) {
-      generator.writeNumber(parser.getText()); // Converting it could round a difference away.
+      generator.writeNumber(parser.getString()); // Converting it could round a difference away.
     } else if (isKubernetes && token == JsonToken.START_ARRAY && isManagedFields(parser)) {
       generator.writeString("<managed by " + String.join(", ", readManagers(parser)) + ">");
     } else {
@@ -93,19 +103,19 @@ final class JsonDiff {
   }
 
   private static boolean isManagedFields(JsonParser parser) {
-    JsonStreamContext array = parser.getParsingContext();
+    TokenStreamContext array = parser.streamReadContext();
     return array.getNestingDepth() == 3
-        && "managedFields".equals(array.getParent().getCurrentName())
-        && "metadata".equals(array.getParent().getParent().getCurrentName());
+        && "managedFields".equals(array.getParent().currentName())
+        && "metadata".equals(array.getParent().getParent().currentName());
   }
 
   /// Consumes the current array.
-  private static SortedSet<String> readManagers(JsonParser parser) throws IOException {
+  private static SortedSet<String> readManagers(JsonParser parser) {
     SortedSet<String> managers = new TreeSet<>();
-    int depth = parser.getParsingContext().getNestingDepth();
-    while (parser.getParsingContext().getNestingDepth() >= depth) {
+    int depth = parser.streamReadContext().getNestingDepth();
+    while (parser.streamReadContext().getNestingDepth() >= depth) {
       if (parser.nextToken() == JsonToken.VALUE_STRING && "manager".equals(parser.currentName())) {
-        managers.add(parser.getText());
+        managers.add(parser.getString());
       }
     }
     return managers;

@@ -1,12 +1,10 @@
 package io.kvorum.cli.bench;
 
-import com.fasterxml.jackson.core.JsonEncoding;
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.errorprone.annotations.FormatMethod;
 import io.kvorum.benchmarks.load.LoadResult;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +15,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import org.HdrHistogram.Histogram;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.PrettyPrinter;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.util.DefaultPrettyPrinter;
 
 /// Writes the results of a run as text, JSON or a CSV row.
 final class LoadReport {
@@ -136,46 +139,59 @@ final class LoadReport {
   }
 
   void writeJson(Path file) throws IOException {
-    try (JsonGenerator json = new JsonFactory().createGenerator(file.toFile(), JsonEncoding.UTF8)) {
-      json.useDefaultPrettyPrinter();
+    StringWriter text = new StringWriter();
+    try (JsonGenerator json = new JsonFactory().createGenerator(new Indenting(), text)) {
       json.writeStartObject();
       for (Map.Entry<String, Object> metric : metrics().entrySet()) {
-        json.writePOJOField(metric.getKey(), metric.getValue());
+        json.writeName(metric.getKey());
+        switch (metric.getValue()) {
+          case Double number -> json.writeNumber(number);
+          case Number number -> json.writeNumber(number.longValue());
+          case Object value -> json.writeString(value.toString());
+        }
       }
-      json.writeObjectFieldStart("kinds");
+      json.writeObjectPropertyStart("kinds");
       for (Map.Entry<String, Histogram> kind : result.total().latencies().entrySet()) {
-        json.writeObjectFieldStart(kind.getKey());
-        json.writeNumberField("operations", kind.getValue().getTotalCount());
+        json.writeObjectPropertyStart(kind.getKey());
+        json.writeNumberProperty("operations", kind.getValue().getTotalCount());
         for (double percentile : PERCENTILES) {
-          json.writeNumberField(
+          json.writeNumberProperty(
               label(percentile).replace('.', '_') + "_ms",
               kind.getValue().getValueAtPercentile(percentile) / 1e6);
         }
-        json.writeNumberField("max_ms", kind.getValue().getMaxValue() / 1e6);
+        json.writeNumberProperty("max_ms", kind.getValue().getMaxValue() / 1e6);
         json.writeEndObject();
       }
       json.writeEndObject();
-      json.writeObjectFieldStart("failures");
+      json.writeObjectPropertyStart("failures");
       for (Map.Entry<String, Long> failure : result.total().failures().entrySet()) {
-        json.writeNumberField(failure.getKey(), failure.getValue());
+        json.writeNumberProperty(failure.getKey(), failure.getValue());
       }
       json.writeEndObject();
-      json.writeObjectFieldStart("server_thread_cpu_seconds");
+      json.writeObjectPropertyStart("server_thread_cpu_seconds");
       for (Map.Entry<String, Double> thread : result.serverThreads().entrySet()) {
-        json.writeNumberField(thread.getKey(), thread.getValue());
+        json.writeNumberProperty(thread.getKey(), thread.getValue());
       }
       json.writeEndObject();
-      json.writeArrayFieldStart("timeline");
+      json.writeArrayPropertyStart("timeline");
       for (LoadResult.PerSecondStats perSecondStats : result.timeline()) {
         json.writeStartObject();
-        json.writeNumberField("operations", perSecondStats.operations());
-        json.writeNumberField("p50_ms", perSecondStats.p50() / 1e6);
-        json.writeNumberField("p99_ms", perSecondStats.p99() / 1e6);
-        json.writeNumberField("max_ms", perSecondStats.max() / 1e6);
+        json.writeNumberProperty("operations", perSecondStats.operations());
+        json.writeNumberProperty("p50_ms", perSecondStats.p50() / 1e6);
+        json.writeNumberProperty("p99_ms", perSecondStats.p99() / 1e6);
+        json.writeNumberProperty("max_ms", perSecondStats.max() / 1e6);
         json.writeEndObject();
       }
       json.writeEndArray();
       json.writeEndObject();
+    }
+    var _ = Files.writeString(file, text.toString());
+  }
+
+  private static final class Indenting extends ObjectWriteContext.Base {
+    @Override
+    public PrettyPrinter getPrettyPrinter() {
+      return new DefaultPrettyPrinter();
     }
   }
 

@@ -2,12 +2,11 @@ package io.kvorum.cli.logging;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.encoder.EncoderBase;
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
 import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
 
 /// Encodes log events as human-readable, tab-separated lines: time, level, caller, message, and any
 /// fields as JSON.
@@ -30,12 +29,10 @@ final class ConsoleLogEncoder extends EncoderBase<ILoggingEvent> {
 
   private String fields(LogLine line) {
     StringWriter text = new StringWriter();
-    try (JsonGenerator out = json.createGenerator(text)) {
+    try (JsonGenerator out = json.createGenerator(ObjectWriteContext.empty(), text)) {
       out.writeStartObject();
       JsonLogEncoder.writeFields(out, line);
       out.writeEndObject();
-    } catch (IOException e) {
-      throw new UncheckedIOException("failed to encode log event", e);
     }
     return text.toString();
   }

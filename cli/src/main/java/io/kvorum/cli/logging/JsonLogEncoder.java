@@ -2,44 +2,44 @@ package io.kvorum.cli.logging;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.encoder.EncoderBase;
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonWriteFeature;
 
 /// Encodes log events as one JSON object per line: `level`, `ts`, `logger` (third-party loggers
 /// only), `caller`, `msg`, the fields in insertion order, and `stacktrace`.
 final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
   private static final byte[] EMPTY = {};
 
-  private final JsonFactory json = new JsonFactory();
+  /// Escapes surrogates, so that a message with an unpaired one can be encoded too.
+  private final JsonFactory json =
+      JsonFactory.builder().disable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8).build();
 
   @Override
   public byte[] encode(ILoggingEvent event) {
     LogLine line = LogLine.of(event);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
-    try (JsonGenerator out = json.createGenerator(bytes)) {
+    try (JsonGenerator out = json.createGenerator(ObjectWriteContext.empty(), bytes)) {
       out.writeStartObject();
-      out.writeStringField("level", line.level());
-      out.writeStringField("ts", line.time());
+      out.writeStringProperty("level", line.level());
+      out.writeStringProperty("ts", line.time());
       if (line.logger().isPresent()) {
-        out.writeStringField("logger", line.logger().get());
+        out.writeStringProperty("logger", line.logger().get());
       }
-      out.writeStringField("caller", line.caller());
-      out.writeStringField("msg", line.message());
+      out.writeStringProperty("caller", line.caller());
+      out.writeStringProperty("msg", line.message());
       writeFields(out, line);
       out.writeEndObject();
       out.writeRaw('\n');
-    } catch (IOException e) {
-      throw new UncheckedIOException("failed to encode log event", e);
     }
     return bytes.toByteArray();
   }
 
-  static void writeFields(JsonGenerator out, LogLine line) throws IOException {
+  static void writeFields(JsonGenerator out, LogLine line) {
     for (LogLine.Field field : line.fields()) {
-      out.writeFieldName(field.key());
+      out.writeName(field.key());
       switch (field.value()) {
         case Boolean flag -> out.writeBoolean(flag);
         case Integer number -> out.writeNumber(number);

@@ -1,11 +1,5 @@
 package io.kvorum.cli.output;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonFactoryBuilder;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.SerializableString;
-import com.fasterxml.jackson.core.io.CharacterEscapes;
-import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -22,10 +16,8 @@ import io.kvorum.proto.etcd.LeaseLeasesResponse;
 import io.kvorum.proto.etcd.LeaseTimeToLiveResponse;
 import io.kvorum.proto.etcd.ResponseOp;
 import io.kvorum.proto.etcd.WatchResponse;
-import java.io.IOException;
 import java.io.PrintStream;
 import java.io.StringWriter;
-import java.io.UncheckedIOException;
 import java.math.BigInteger;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,6 +25,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.SerializableString;
+import tools.jackson.core.io.CharacterEscapes;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonFactoryBuilder;
+import tools.jackson.core.json.JsonWriteFeature;
 
 /// Prints one line of JSON per result.
 ///
@@ -166,20 +165,18 @@ record JsonPrinter(PrintStream out, boolean hex) implements Printer {
 
   private void println(@Nullable Object value) {
     StringWriter line = new StringWriter();
-    try (JsonGenerator json = JSON.createGenerator(line)) {
+    try (JsonGenerator json = JSON.createGenerator(ObjectWriteContext.empty(), line)) {
       write(json, value);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
     out.println(line);
   }
 
-  private static void write(JsonGenerator json, @Nullable Object value) throws IOException {
+  private static void write(JsonGenerator json, @Nullable Object value) {
     switch (value) {
       case Struct struct -> {
         json.writeStartObject();
         for (var field : struct.fields.entrySet()) {
-          json.writeFieldName(field.getKey());
+          json.writeName(field.getKey());
           write(json, field.getValue());
         }
         json.writeEndObject();
@@ -193,7 +190,14 @@ record JsonPrinter(PrintStream out, boolean hex) implements Printer {
       }
       case Message message -> write(json, toStruct(message));
       case ByteString bytes -> json.writeBinary(bytes.toByteArray());
-      case null, default -> json.writeObject(value);
+      case String text -> json.writeString(text);
+      case Boolean flag -> json.writeBoolean(flag);
+      case Integer number -> json.writeNumber(number);
+      case Long number -> json.writeNumber(number);
+      case BigInteger number -> json.writeNumber(number);
+      case Double number -> json.writeNumber(number);
+      case null -> json.writeNull();
+      default -> throw new IllegalArgumentException("no JSON form for " + value.getClass());
     }
   }
 

@@ -3,7 +3,6 @@ package io.kvorum.e2e.guides;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kvorum.client.Batch;
 import io.kvorum.client.Cache;
 import io.kvorum.client.ClientException;
@@ -37,6 +36,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.ObjectMapper;
 
 /// The snippets of the guides to the Java client, transactions, watches, leases, and locks.
 @KvorumTest

@@ -1,9 +1,5 @@
 package io.kvorum.adoption;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.google.protobuf.ByteString;
 import io.kvorum.adoption.proto.EtcdRoles;
 import io.kvorum.adoption.proto.EtcdSnapshot;
@@ -24,6 +20,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.io.JsonStringEncoder;
+import tools.jackson.core.json.JsonFactory;
 
 /// A snapshot of etcd's v2 store, which lists the members. etcd 3.5 and 3.6 require one.
 ///
@@ -60,21 +62,23 @@ record V2Snapshot(Path snap, EntryId last) {
 
   static List<Member> parseMembers(String store) throws IOException {
     List<Member> members = new ArrayList<>();
-    try (JsonParser json = JSON.createParser(store)) {
+    try (JsonParser json = JSON.createParser(ObjectReadContext.empty(), store)) {
       Matcher path = RAFT_ATTRIBUTES_PATH.matcher("");
       while (json.nextToken() != null) {
         if (isStringField(json, "Path")) {
-          path.reset(json.getText());
+          path.reset(json.getString());
         } else if (isStringField(json, "Value") && path.matches()) {
           members.add(
-              MemberListJson.read(Long.parseUnsignedLong(path.group(1), 16), json.getText()));
+              MemberListJson.read(Long.parseUnsignedLong(path.group(1), 16), json.getString()));
         }
       }
+    } catch (JacksonException e) {
+      throw new IOException(e.getMessage(), e);
     }
     return members;
   }
 
-  private static boolean isStringField(JsonParser json, String name) throws IOException {
+  private static boolean isStringField(JsonParser json, String name) {
     return json.hasToken(JsonToken.VALUE_STRING) && name.equals(json.currentName());
   }
 
@@ -122,7 +126,7 @@ record V2Snapshot(Path snap, EntryId last) {
   private static String value(String path, String json) {
     return node(
         path,
-        "\"Value\":\"" + new String(JsonStringEncoder.getInstance().quoteAsString(json)) + "\"");
+        "\"Value\":\"" + new String(JsonStringEncoder.getInstance().quoteAsCharArray(json)) + "\"");
   }
 
   private static String node(String path, String content) {

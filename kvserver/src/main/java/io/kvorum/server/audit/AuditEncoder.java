@@ -1,8 +1,5 @@
 package io.kvorum.server.audit;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.json.JsonWriteFeature;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.kvorum.proto.etcd.AlarmRequest;
@@ -36,14 +33,16 @@ import io.kvorum.proto.membership.JoinRequest;
 import io.kvorum.replica.command.ApplyResult;
 import io.kvorum.server.audit.AuditRecord.Result;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonWriteFeature;
 
 /// Encodes one line of the audit log (spec/admin.md §7).
 ///
@@ -80,7 +79,7 @@ final class AuditEncoder {
 
   @FunctionalInterface
   private interface Fields {
-    void writeTo(AuditEncoder encoder) throws IOException;
+    void writeTo(AuditEncoder encoder);
   }
 
   /// Returns the line for a record, including the newline.
@@ -90,40 +89,38 @@ final class AuditEncoder {
 
   /// Returns the line that takes the place of dropped records.
   static byte[] encodeDropped(Instant time, long count) {
-    return line(time, encoder -> encoder.json.writeNumberField("dropped", count));
+    return line(time, encoder -> encoder.json.writeNumberProperty("dropped", count));
   }
 
   private static byte[] line(Instant time, Fields fields) {
     ByteArrayOutputStream line = new ByteArrayOutputStream(256);
-    try (JsonGenerator json = JSON.createGenerator(line)) {
+    try (JsonGenerator json = JSON.createGenerator(ObjectWriteContext.empty(), line)) {
       json.writeStartObject();
-      json.writeStringField("time", TIME.format(time));
+      json.writeStringProperty("time", TIME.format(time));
       fields.writeTo(new AuditEncoder(json, line));
       json.writeEndObject();
       json.writeRaw('\n');
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
     return line.toByteArray();
   }
 
-  private void write(AuditRecord record) throws IOException {
-    json.writeStringField("method", record.method());
+  private void write(AuditRecord record) {
+    json.writeStringProperty("method", record.method());
     if (record.principal().isPresent()) {
       writeText("principal", record.principal().get());
     }
-    json.writeStringField("address", record.address());
+    json.writeStringProperty("address", record.address());
     writeKeys(
         keys(record), record.result().mayHaveEffect() ? MAX_KEYS_BYTES : MAX_REJECTED_KEYS_BYTES);
     writeArguments(record.request());
     writeArguments(record.details());
     switch (record.result()) {
       case Result.Applied(var applied) -> writeApplied(applied);
-      case Result.Succeeded() -> json.writeStringField("result", "ok");
+      case Result.Succeeded() -> json.writeStringProperty("result", "ok");
       case Result.Denied(var error) -> writeError("denied", error);
       case Result.Failed(var error) -> writeError("failed", error);
       case Result.Unknown(var error) -> writeError("unknown", error);
-      case Result.Canceled() -> json.writeStringField("result", "canceled");
+      case Result.Canceled() -> json.writeStringProperty("result", "canceled");
     }
   }
 
@@ -137,17 +134,17 @@ final class AuditEncoder {
         : KeyOperation.requestedBy(record.request());
   }
 
-  private void writeKeys(List<KeyOperation> operations, int maxBytes) throws IOException {
+  private void writeKeys(List<KeyOperation> operations, int maxBytes) {
     if (operations.isEmpty()) {
       return;
     }
-    json.writeArrayFieldStart("keys");
+    json.writeArrayPropertyStart("keys");
     int count = 0;
     while (count < Math.min(operations.size(), MAX_KEYS)
-        && line.size() + json.getOutputBuffered() < maxBytes) {
+        && line.size() + json.streamWriteOutputBuffered() < maxBytes) {
       KeyOperation operation = operations.get(count++);
       json.writeStartObject();
-      json.writeStringField("op", operation.kind().name().toLowerCase(Locale.ROOT));
+      json.writeStringProperty("op", operation.kind().name().toLowerCase(Locale.ROOT));
       writeBytes(operation.isPrefix() ? "prefix" : "key", operation.key());
       if (!operation.rangeEnd().isEmpty()) {
         writeBytes("range_end", operation.rangeEnd());
@@ -156,15 +153,16 @@ final class AuditEncoder {
     }
     json.writeEndArray();
     if (operations.size() > count) {
-      json.writeNumberField("keys_omitted", operations.size() - count);
+      json.writeNumberProperty("keys_omitted", operations.size() - count);
     }
   }
 
   /// Writes what a request refers to, apart from keys.
-  private void writeArguments(MessageLite request) throws IOException {
+  private void writeArguments(MessageLite request) {
     switch (request) {
       case PutRequest put -> writeId("lease", put.getLease());
-      case CompactionRequest compact -> json.writeNumberField("to_revision", compact.getRevision());
+      case CompactionRequest compact ->
+          json.writeNumberProperty("to_revision", compact.getRevision());
       case LeaseGrantRequest grant -> writeId("lease", grant.getID());
       case LeaseRevokeRequest revoke -> writeId("lease", revoke.getID());
       case LeaseKeepAliveRequest keepAlive -> writeId("lease", keepAlive.getID());
@@ -185,8 +183,8 @@ final class AuditEncoder {
       case MemberPromoteRequest promote -> writeId("member", promote.getID());
       case MoveLeaderRequest move -> writeId("member", move.getTargetID());
       case AlarmRequest alarm -> {
-        json.writeStringField("action", alarm.getAction().name());
-        json.writeStringField("alarm", alarm.getAlarm().name());
+        json.writeStringProperty("action", alarm.getAction().name());
+        json.writeStringProperty("alarm", alarm.getAlarm().name());
         writeId("member", alarm.getMemberID());
       }
 
@@ -208,7 +206,7 @@ final class AuditEncoder {
       case AuthRoleDeleteRequest delete -> writeText("role", delete.getRole());
       case AuthRoleGrantPermissionRequest grant -> {
         writeText("role", grant.getName());
-        json.writeStringField("permission", grant.getPerm().getPermType().name());
+        json.writeStringProperty("permission", grant.getPerm().getPermType().name());
       }
       case AuthRoleRevokePermissionRequest revoke -> writeText("role", revoke.getRole());
 
@@ -216,52 +214,52 @@ final class AuditEncoder {
     }
   }
 
-  private void writeArguments(AuditDetails details) throws IOException {
+  private void writeArguments(AuditDetails details) {
     for (Map.Entry<String, Object> argument : details.arguments()) {
       switch (argument.getValue()) {
-        case Long number -> json.writeNumberField(argument.getKey(), number);
-        case Boolean flag -> json.writeBooleanField(argument.getKey(), flag);
+        case Long number -> json.writeNumberProperty(argument.getKey(), number);
+        case Boolean flag -> json.writeBooleanProperty(argument.getKey(), flag);
         case Object text -> writeText(argument.getKey(), text.toString());
       }
     }
   }
 
-  private void writeApplied(ApplyResult.Applied applied) throws IOException {
-    json.writeStringField("result", "ok");
-    json.writeNumberField("revision", applied.revision());
+  private void writeApplied(ApplyResult.Applied applied) {
+    json.writeStringProperty("result", "ok");
+    json.writeNumberProperty("revision", applied.revision());
     if (applied.response() instanceof TxnResponse txn) {
-      json.writeBooleanField("succeeded", txn.getSucceeded());
+      json.writeBooleanProperty("succeeded", txn.getSucceeded());
     } else if (applied.response() instanceof DeleteRangeResponse delete) {
-      json.writeNumberField("deleted", delete.getDeleted());
+      json.writeNumberProperty("deleted", delete.getDeleted());
     }
   }
 
-  private void writeError(String result, String error) throws IOException {
-    json.writeStringField("result", result);
+  private void writeError(String result, String error) {
+    json.writeStringProperty("result", result);
     writeText("error", error);
   }
 
   /// Writes an ID in hexadecimal, as `kvorum ctl` prints it. 0 means that there is none.
-  private void writeId(String field, long id) throws IOException {
+  private void writeId(String field, long id) {
     if (id != 0) {
-      json.writeStringField(field, Long.toHexString(id));
+      json.writeStringProperty(field, Long.toHexString(id));
     }
   }
 
-  private void writeText(String field, String text) throws IOException {
+  private void writeText(String field, String text) {
     writeBytes(field, ByteString.copyFromUtf8(text));
   }
 
   /// Writes UTF-8 as a string, and anything else in Base64 under a different name.
-  private void writeBytes(String field, ByteString bytes) throws IOException {
+  private void writeBytes(String field, ByteString bytes) {
     ByteString shown = truncate(bytes);
     if (shown.isValidUtf8()) {
-      json.writeStringField(field, shown.toStringUtf8());
+      json.writeStringProperty(field, shown.toStringUtf8());
     } else {
-      json.writeBinaryField(field + "_base64", shown.toByteArray());
+      json.writeBinaryProperty(field + "_base64", shown.toByteArray());
     }
     if (shown.size() < bytes.size()) {
-      json.writeNumberField(field + "_size", bytes.size());
+      json.writeNumberProperty(field + "_size", bytes.size());
     }
   }
 

@@ -1,8 +1,5 @@
 package io.kvorum.raft.driver;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.raft.EntryId;
 import io.kvorum.raft.SnapshotMetadata;
 import io.kvorum.raft.membership.ConfigChange;
@@ -14,6 +11,9 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.TreeSet;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /// Converts configurations, configuration changes and snapshot markers to and from JSON.
 final class ConfigurationJson {
@@ -63,9 +63,9 @@ final class ConfigurationJson {
   static String encodeChange(JsonNode request) {
     StringBuilder text = new StringBuilder();
     for (JsonNode change : request.path("changes")) {
-      text.append(text.isEmpty() ? "" : " ").append(change.asText());
+      text.append(text.isEmpty() ? "" : " ").append(change.asString());
     }
-    return text.isEmpty() ? "" : request.path("transition").asText("auto") + " " + text;
+    return text.isEmpty() ? "" : request.path("transition").asString("auto") + " " + text;
   }
 
   static ConfigChange parseChange(String text) {

@@ -1,8 +1,5 @@
 package io.kvorum.raft.driver;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
 import io.kvorum.raft.CoreProbe;
 import io.kvorum.raft.Entry;
@@ -27,6 +24,9 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /// A core and its simulated storage, controlled by driver requests.
 final class HostedCore {
@@ -92,7 +92,7 @@ final class HostedCore {
           core.step(
               new Input.Propose(
                   request.path("token").asLong(),
-                  ByteString.copyFromUtf8(request.path("data").asText())));
+                  ByteString.copyFromUtf8(request.path("data").asString())));
       case "conf" -> proposeChange(request);
       case "step" -> core.step(new Input.Received(messages.read(request.path("msg"))));
       case "transfer" ->

@@ -1,8 +1,5 @@
 package io.kvorum.raft.driver;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.google.protobuf.ByteString;
 import io.kvorum.raft.Entry;
 import io.kvorum.raft.EntryId;
@@ -34,6 +31,9 @@ import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.quorum.VoteTally.Response;
 import java.util.ArrayList;
 import java.util.List;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /// Converts messages to and from flat JSON.
 ///
@@ -144,7 +144,7 @@ record MessageJson(boolean commitInVotes) {
     long index = json.path("index").asLong();
     long token = json.path("token").asLong();
     EntryId id = new EntryId(json.path("logTerm").asLong(), index);
-    return switch (json.path("type").asText()) {
+    return switch (json.path("type").asString()) {
       case "MsgApp" -> new AppendEntries(id, entries(json, index), json.path("commit").asLong());
       case "MsgAppResp" ->
           isRejected
@@ -166,10 +166,10 @@ record MessageJson(boolean commitInVotes) {
       case "MsgVoteResp" -> new VoteReply(toResponse(isRejected), committed(json));
       case "MsgProp" ->
           new ForwardedProposal(
-              token, ByteString.copyFromUtf8(json.path("entries").path(0).path("data").asText()));
+              token, ByteString.copyFromUtf8(json.path("entries").path(0).path("data").asString()));
       case "MsgPropResp" ->
           new ForwardedProposalRejected(
-              token, ProposalRejection.valueOf(json.path("refused").asText()));
+              token, ProposalRejection.valueOf(json.path("refused").asString()));
       case "MsgTransferLeader" -> new ForwardedTransfer(new MemberId(json.path("target").asLong()));
       case "MsgReadIndex" -> new ReadIndexRequest(token);
       case "MsgReadIndexResp" ->
@@ -199,10 +199,10 @@ record MessageJson(boolean commitInVotes) {
       entries.add(
           new Entry(
               new EntryId(each.path("term").asLong(), index),
-              each.path("type").asText().equals("conf")
+              each.path("type").asString().equals("conf")
                   ? EntryKind.CONFIGURATION
                   : EntryKind.NORMAL,
-              ByteString.copyFromUtf8(each.path("data").asText())));
+              ByteString.copyFromUtf8(each.path("data").asString())));
     }
     return entries;
   }

@@ -1,7 +1,7 @@
 package io.kvorum.raft.driver;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.kvorum.raft.RaftOptions;
+import tools.jackson.databind.JsonNode;
 
 /// Parses core options from JSON, using defaults for missing fields. The log retains no applied
 /// tail, so `compact` drops as much as possible.

@@ -1,9 +1,5 @@
 package io.kvorum.raft.driver;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kvorum.common.InvariantViolationException;
 import io.kvorum.raft.LogRolledBackException;
 import io.kvorum.raft.RaftRecoveryException;
@@ -15,6 +11,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /// Serves requests for the hosted cores. Reads lines from standard input until `quit` or EOF and
 /// prints one reply per line.
@@ -42,13 +42,13 @@ public final class RaftDriver {
     ObjectNode reply = JSON.createObjectNode();
     try {
       JsonNode request = JSON.readTree(line);
-      if (request.path("op").asText().equals("quit")) {
+      if (request.path("op").asString().equals("quit")) {
         return Optional.empty();
       }
       execute(request, reply);
     } catch (InvariantViolationException | LogRolledBackException | RaftRecoveryException broken) {
       reply.put("fatal", broken.getMessage());
-    } catch (JsonProcessingException | IllegalArgumentException unclear) {
+    } catch (JacksonException | IllegalArgumentException unclear) {
       reply.put("error", unclear.getMessage());
     }
     return Optional.of(reply.toString());
@@ -56,7 +56,7 @@ public final class RaftDriver {
 
   private void execute(JsonNode request, ObjectNode reply) {
     long id = request.path("id").asLong();
-    String op = request.path("op").asText();
+    String op = request.path("op").asString();
     if (op.equals("new")) {
       cores.put(id, HostedCore.create(request));
       reply.put("ok", true);

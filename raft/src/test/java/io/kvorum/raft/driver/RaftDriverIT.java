@@ -2,10 +2,7 @@ package io.kvorum.raft.driver;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.BufferedReader;
-import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
@@ -14,17 +11,19 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /// Runs scenarios over JSON lines, as an external test suite does.
 class RaftDriverIT {
   private static final ObjectMapper JSON = new ObjectMapper();
   private final RaftDriver driver = new RaftDriver();
 
-  private JsonNode send(String request) throws IOException {
+  private JsonNode send(String request) {
     return JSON.readTree(driver.handle(request.replace('\'', '"')).orElseThrow());
   }
 
-  private void bootstrap(String opts) throws IOException {
+  private void bootstrap(String opts) {
     for (int id = 1; id <= 3; id++) {
       send(
           "{'op':'new','id':%d,'voters':[1,2,3],'snapIndex':5,'snapTerm':1,'hsTerm':0,'opts':{%s}}"
@@ -33,7 +32,7 @@ class RaftDriverIT {
   }
 
   /// Drains every core and delivers its messages, until there are none.
-  private void settle() throws IOException {
+  private void settle() {
     Deque<JsonNode> messages = new ArrayDeque<>();
     do {
       for (int id = 1; id <= 3; id++) {
@@ -58,7 +57,7 @@ class RaftDriverIT {
   }
 
   @Test
-  void threeCores_oneCampaigns_leadsAndCommits() throws IOException {
+  void threeCores_oneCampaigns_leadsAndCommits() {
     bootstrap("'preVote':true,'checkQuorum':true");
 
     send("{'op':'campaign','id':1}");
@@ -67,16 +66,16 @@ class RaftDriverIT {
     settle();
 
     JsonNode status = send("{'op':'status','id':1}");
-    assertThat(status.path("role").asText()).isEqualTo("leader");
+    assertThat(status.path("role").asString()).isEqualTo("leader");
     assertThat(status.path("term").asLong()).isEqualTo(1);
     assertThat(status.path("commit").asLong()).isEqualTo(7);
     assertThat(status.path("progress").path("2").path("match").asLong()).isEqualTo(7);
     JsonNode entries = send("{'op':'log','id':3}").path("entries");
-    assertThat(entries.get(1).path("data").asText()).isEqualTo("hello");
+    assertThat(entries.get(1).path("data").asString()).isEqualTo("hello");
   }
 
   @Test
-  void asyncStorage_writePending_messagesWaitForItsSequence() throws IOException {
+  void asyncStorage_writePending_messagesWaitForItsSequence() {
     bootstrap("'preVote':false,'async':true");
 
     send("{'op':'campaign','id':2}");
@@ -90,40 +89,42 @@ class RaftDriverIT {
     assertThat(ready.path("waiting")).hasSize(3);
     assertThat(nothing.has("messages")).isFalse();
     assertThat(released.path("messages")).hasSize(2);
-    assertThat(released.path("messages").get(0).path("type").asText()).isEqualTo("MsgVote");
+    assertThat(released.path("messages").get(0).path("type").asString()).isEqualTo("MsgVote");
   }
 
   @Test
-  void forcedTimeout_elapses_campaigns() throws IOException {
+  void forcedTimeout_elapses_campaigns() {
     bootstrap("'preVote':true,'electionTicks':10");
 
     send("{'op':'timeout','id':3,'n':13}");
     send("{'op':'tick','id':3,'n':12}");
-    String before = send("{'op':'status','id':3}").path("role").asText();
+    String before = send("{'op':'status','id':3}").path("role").asString();
     send("{'op':'tick','id':3}");
 
     assertThat(before).isEqualTo("follower");
-    assertThat(send("{'op':'status','id':3}").path("role").asText()).isEqualTo("precandidate");
+    assertThat(send("{'op':'status','id':3}").path("role").asString()).isEqualTo("precandidate");
   }
 
   @Test
-  void committedEntriesReplaced_stepped_isFatal() throws IOException {
+  void committedEntriesReplaced_stepped_isFatal() {
     bootstrap("'commitInVotes':false");
 
     JsonNode reply =
         send(
             "{'op':'step','id':1,'msg':{'from':2,'to':1,'type':'MsgHeartbeat','term':1,'commit':9}}");
 
-    assertThat(reply.path("fatal").asText()).contains("commit index 9 is beyond the last index 5");
+    assertThat(reply.path("fatal").asString())
+        .contains("commit index 9 is beyond the last index 5");
   }
 
   @Test
-  void invalidRequests_areErrorsAndChangeNothing() throws IOException {
+  void invalidRequests_areErrorsAndChangeNothing() {
     bootstrap("");
 
     assertThat(driver.handle("nonsense").orElseThrow()).startsWith("{\"error\":");
-    assertThat(send("{'op':'dance','id':1}").path("error").asText()).isEqualTo("unknown op dance");
-    assertThat(send("{'op':'tick','id':9}").path("error").asText()).isEqualTo("no core 9");
+    assertThat(send("{'op':'dance','id':1}").path("error").asString())
+        .isEqualTo("unknown op dance");
+    assertThat(send("{'op':'tick','id':9}").path("error").asString()).isEqualTo("no core 9");
     assertThat(send("{'op':'tick','id':1}").path("ok").asBoolean()).isTrue();
   }
 

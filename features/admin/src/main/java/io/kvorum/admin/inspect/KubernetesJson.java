@@ -3,19 +3,21 @@ package io.kvorum.admin.inspect;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.util.JsonRecyclerPools;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.kvorum.proto.admin.KubernetesObject;
 import io.kvorum.proto.admin.Value;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.util.BitSet;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.TokenStreamFactory;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.util.JsonRecyclerPools;
 
 /// A Kubernetes object stored as JSON, as all custom resources are. It is shown as it is, except
 /// that masking replaces the values that hold a Secret's data.
@@ -24,7 +26,7 @@ final class KubernetesJson {
   /// a value that would make them huge.
   private static final JsonFactory JSON =
       JsonFactory.builder()
-          .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+          .disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
           .recyclerPool(JsonRecyclerPools.nonRecyclingPool())
           .build();
 
@@ -56,13 +58,13 @@ final class KubernetesJson {
       return Optional.empty();
     }
     KubernetesJson object = new KubernetesJson(value, text);
-    try (JsonParser parser = JSON.createParser(text.toCharArray())) {
+    try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), text.toCharArray())) {
       var unused = parser.nextToken();
       object.readObject(parser);
       return parser.nextToken() == null && object.isIdentified()
           ? Optional.of(object)
           : Optional.empty();
-    } catch (IOException e) {
+    } catch (JacksonException e) {
       return Optional.empty();
     }
   }
@@ -88,7 +90,7 @@ final class KubernetesJson {
     return identity.getKind().equals(KubernetesProtobuf.SECRET_KIND);
   }
 
-  private void readObject(JsonParser parser) throws IOException {
+  private void readObject(JsonParser parser) {
     while (parser.nextValue() != JsonToken.END_OBJECT) {
       switch (parser.currentName()) {
         case "apiVersion" -> identity.setApiVersion(readName(parser));
@@ -100,7 +102,7 @@ final class KubernetesJson {
     }
   }
 
-  private void readMetadata(JsonParser parser) throws IOException {
+  private void readMetadata(JsonParser parser) {
     switch (parser.currentName()) {
       case "name" -> identity.setName(readName(parser));
       case "namespace" -> identity.setNamespace(readName(parser));
@@ -111,11 +113,11 @@ final class KubernetesJson {
 
   private interface MemberReader {
     /// Consumes the current value.
-    void read(JsonParser parser) throws IOException;
+    void read(JsonParser parser);
   }
 
   /// Reads each member of the current value, or masks that value if it is not an object.
-  private void readMembers(JsonParser parser, MemberReader reader) throws IOException {
+  private void readMembers(JsonParser parser, MemberReader reader) {
     if (!parser.isExpectedStartObjectToken()) {
       mask(parser);
       return;
@@ -125,14 +127,14 @@ final class KubernetesJson {
     }
   }
 
-  private void mask(JsonParser parser) throws IOException {
+  private void mask(JsonParser parser) {
     int start = (int) parser.currentTokenLocation().getCharOffset();
     parser.skipChildren().finishToken();
     sensitive.set(start, (int) parser.currentLocation().getCharOffset());
   }
 
-  private static String readName(JsonParser parser) throws IOException {
-    String name = parser.skipChildren().hasToken(JsonToken.VALUE_STRING) ? parser.getText() : "";
+  private static String readName(JsonParser parser) {
+    String name = parser.skipChildren().hasToken(JsonToken.VALUE_STRING) ? parser.getString() : "";
     return KubernetesProtobuf.name(ByteString.copyFromUtf8(name));
   }
 

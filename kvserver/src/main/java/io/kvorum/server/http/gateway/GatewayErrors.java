@@ -1,12 +1,12 @@
 package io.kvorum.server.http.gateway;
 
-import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.kvorum.server.transport.net.SimpleHttpResponse;
 import io.kvorum.server.transport.net.SimpleHttpResponse.Header;
 import java.util.List;
+import tools.jackson.core.io.JsonStringEncoder;
 
 /// Renders gRPC errors as JSON responses (spec/api.md §6).
 final class GatewayErrors {

@@ -1,11 +1,5 @@
 package io.kvorum.server.http.gateway;
 
-import com.fasterxml.jackson.core.Base64Variant;
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
@@ -16,12 +10,20 @@ import io.grpc.Status;
 import io.grpc.StatusException;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.Base64Variant;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.core.json.JsonFactory;
 
 /// Transcodes a request from JSON to protobuf, following the rules of protobuf's JSON parser
 /// (spec/api.md §6).
@@ -51,7 +53,6 @@ final class RequestTranscoder {
                   .maxNestingDepth(MAX_DEPTH)
                   .maxStringLength(MAX_STRING_CHARS)
                   .build())
-          .disable(JsonFactory.Feature.INTERN_FIELD_NAMES) // field names are unbounded
           .build();
 
   private static final String LETTERS_AND_DIGITS =
@@ -86,20 +87,22 @@ final class RequestTranscoder {
   ///   large
   static ByteArrayInputStream transcode(ByteBuffer object, Descriptor type, int maxBytes)
       throws StatusException {
-    try (JsonParser json = JSON.createParser(UnsafeByteOperations.unsafeWrap(object).newInput())) {
+    try (JsonParser json =
+        JSON.createParser(
+            ObjectReadContext.empty(), UnsafeByteOperations.unsafeWrap(object).newInput())) {
       RequestTranscoder transcoder = new RequestTranscoder(object, json, maxBytes);
       json.nextToken();
       transcoder.readMessage(type);
       return transcoder.request.encoded();
-    } catch (JsonProcessingException e) {
-      throw GatewayErrors.malformed(e.getOriginalMessage());
-    } catch (IOException ex) { // the only possible failure for in-memory input
+    } catch (JacksonIOException e) { // the only possible failure for in-memory input
       throw GatewayErrors.malformed("JSON input is not valid UTF-8");
+    } catch (JacksonException e) {
+      throw GatewayErrors.malformed(e.getOriginalMessage());
     }
   }
 
   /// Reads the object at the current token, ignoring unknown fields.
-  private void readMessage(Descriptor type) throws IOException, StatusException {
+  private void readMessage(Descriptor type) throws StatusException {
     expect(JsonToken.START_OBJECT, type.getName());
     long seenFields = 0; // one bit per field
     while (json.nextToken() != JsonToken.END_OBJECT) {
@@ -156,7 +159,7 @@ final class RequestTranscoder {
     return oneof == null ? field : oneof.getField(0);
   }
 
-  private void readValue(FieldDescriptor field) throws IOException, StatusException {
+  private void readValue(FieldDescriptor field) throws StatusException {
     int number = field.getNumber();
     switch (field.getType()) {
       case MESSAGE -> {
@@ -167,7 +170,7 @@ final class RequestTranscoder {
       case STRING -> {
         expect(JsonToken.VALUE_STRING, field.getName());
         int begin = request.begin(number);
-        request.writeBytes(json.getText().getBytes(StandardCharsets.UTF_8));
+        request.writeBytes(json.getString().getBytes(StandardCharsets.UTF_8));
         request.end(begin);
       }
       case BYTES -> {
@@ -199,7 +202,7 @@ final class RequestTranscoder {
 
   /// Decodes standard or URL-safe Base64. The input is scanned first, because Jackson needs to know
   /// the variant and would ignore whitespace.
-  private void readBase64(FieldDescriptor field) throws IOException, StatusException {
+  private void readBase64(FieldDescriptor field) throws StatusException {
     Base64Variant variant = BASE64;
     int offset = (int) json.currentTokenLocation().getByteOffset() + 1; // skip the opening quote
     for (byte next = object.get(offset); next != '"'; next = object.get(++offset)) {
@@ -212,18 +215,18 @@ final class RequestTranscoder {
     }
     try {
       json.readBinaryValue(variant, request);
-    } catch (IllegalArgumentException e) {
+    } catch (StreamReadException | IllegalArgumentException e) {
       throw invalidValue(field.getName());
     }
   }
 
   /// Writes an enum given by name or number. An unknown name is treated as unset.
-  private void readEnum(FieldDescriptor field) throws IOException, StatusException {
+  private void readEnum(FieldDescriptor field) throws StatusException {
     if (json.currentToken() != JsonToken.VALUE_STRING) {
       request.writeVarintField(field.getNumber(), readInteger(field, -0x1p31, 0x1p31));
       return;
     }
-    EnumValueDescriptor enumValue = field.getEnumType().findValueByName(json.getText());
+    EnumValueDescriptor enumValue = field.getEnumType().findValueByName(json.getString());
     if (enumValue != null) {
       request.writeVarintField(field.getNumber(), enumValue.getNumber());
     }
@@ -231,12 +234,11 @@ final class RequestTranscoder {
 
   /// Reads an integer in `[min, end)`. It can be quoted, because JavaScript numbers have only 53
   /// bits of precision, and can be written as 1.0 or 1e3.
-  private long readInteger(FieldDescriptor field, double min, double end)
-      throws IOException, StatusException {
+  private long readInteger(FieldDescriptor field, double min, double end) throws StatusException {
     if (!json.currentToken().isNumeric()) {
       expect(JsonToken.VALUE_STRING, field.getName());
     }
-    String text = json.getText();
+    String text = json.getString();
     if (text.length() > MAX_NUMBER_CHARS || !NUMBER.matcher(text).matches()) {
       throw invalidValue(field.getName());
     }

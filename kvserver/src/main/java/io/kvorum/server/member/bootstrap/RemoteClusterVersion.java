@@ -1,12 +1,14 @@
 package io.kvorum.server.member.bootstrap;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import io.kvorum.replica.command.ApiVersion;
 import io.kvorum.replica.command.FeatureLevel;
 import java.io.IOException;
 import java.util.Optional;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.json.JsonFactory;
 
 /// The version and feature level of a running cluster, as reported by the `/version` peer endpoint.
 ///
@@ -22,19 +24,21 @@ record RemoteClusterVersion(Optional<ApiVersion> version, int featureLevel) {
   static RemoteClusterVersion parse(String body) throws IOException {
     Optional<ApiVersion> version = Optional.empty();
     int level = FeatureLevel.INITIAL;
-    try (JsonParser json = JSON.createParser(body)) {
+    try (JsonParser json = JSON.createParser(ObjectReadContext.empty(), body)) {
       if (json.nextToken() != JsonToken.START_OBJECT) {
         throw new IOException("expected a JSON object");
       }
-      while (json.nextToken() == JsonToken.FIELD_NAME) {
+      while (json.nextToken() == JsonToken.PROPERTY_NAME) {
         String field = json.currentName();
         json.nextToken();
         switch (field) {
-          case "etcdcluster" -> version = ApiVersion.parse(json.getText());
+          case "etcdcluster" -> version = ApiVersion.parse(json.getString());
           case "featureLevel" -> level = json.getIntValue();
           default -> json.skipChildren();
         }
       }
+    } catch (JacksonException e) {
+      throw new IOException(e.getMessage(), e);
     }
     return new RemoteClusterVersion(version, level);
   }
