@@ -158,7 +158,7 @@
     <source-plugin.version>3.5.0</source-plugin.version>
     <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
     <cyclonedx-plugin.version>2.9.3</cyclonedx-plugin.version>
-    <enforcer-plugin.version>3.7.0</enforcer-plugin.version>
+    <enforcer-plugin.version>3.8.0</enforcer-plugin.version>
 
     <!-- Selects a toolchain even if Maven itself runs on JDK 25. Otherwise `java` comes from the PATH. -->
     <toolchain.jdk.mode>Never</toolchain.jdk.mode>
