@@ -171,7 +171,7 @@ class CompactionTest {
       HistoricalKeySpace past =
           txn.pinnedState().historicalKeys(Revision.endOf(10), CachePolicy.FILL);
       HistoryReader events =
-          new HistoryReader(txn.pinnedState().view(), txn.currentRevision(), RangeSet.ALL);
+          new HistoryReader(txn.pinnedState().view(), txn.pinnedState().state(), RangeSet.ALL);
       store.put("b", "later");
       store.compact(store.store().currentRevision());
       store.compactPhysically();

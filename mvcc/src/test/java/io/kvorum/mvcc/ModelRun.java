@@ -390,7 +390,7 @@ final class ModelRun implements AutoCloseable {
     }
     HistoryReader reader =
         new HistoryReader(
-            pin.txn().pinnedState().view(), pin.txn().currentRevision(), RangeSet.ALL);
+            pin.txn().pinnedState().view(), pin.txn().pinnedState().state(), RangeSet.ALL);
     try {
       HistorySlice slice =
           pin.txn().readChecked(revision, () -> reader.readSlice(revision, 1 << 20, 1 << 20));
