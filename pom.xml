@@ -35,6 +35,7 @@
   <modules>
     <module>common</module>
     <module>proto</module>
+    <module>e2e/proxy</module>
     <module>raft</module>
     <module>lease</module>
     <module>client-core</module>
@@ -178,6 +179,11 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>kvorum-common</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-proxy</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
