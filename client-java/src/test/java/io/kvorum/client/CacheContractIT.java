@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
+import io.kvorum.e2e.proxy.TcpProxy;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -176,7 +177,7 @@ class CacheContractIT {
   void cluster_comesBackEmpty_cacheFollowsAndWatchFails(TestNamespace namespace)
       throws IOException {
     TcpProxy proxy = namespace.startProxy(namespace.endpoint());
-    KvorumClient client = namespace.connect(proxy.endpoint());
+    KvorumClient client = namespace.connect(proxy.url());
     RecordingListener<String> watcher = new RecordingListener<>();
     client.put("old", "0");
     client.put("old", "1");
@@ -185,7 +186,7 @@ class CacheContractIT {
     listener.awaitEvents("old=1");
     URI empty = namespace.startServer(0);
 
-    proxy.switchTo(empty);
+    proxy.redirect(empty);
 
     listener.awaitEvents("old=1", "-old");
     assertThat(watcher.awaitError().reason()).isEqualTo(Reason.FUTURE_REVISION);
@@ -203,10 +204,10 @@ class CacheContractIT {
     assertThat(namespace.connect(restored).put("k", "restored")).isEqualTo(revision);
     namespace.connect(restored).put("unrelated", "v");
     TcpProxy proxy = namespace.startProxy(original);
-    namespace.connect(proxy.endpoint()).cacheKey("k").subscribe(listener);
+    namespace.connect(proxy.url()).cacheKey("k").subscribe(listener);
     listener.awaitEvents("k=lost");
 
-    proxy.switchTo(restored);
+    proxy.redirect(restored);
 
     listener.awaitEvents("k=lost", "k=restored");
   }
@@ -220,11 +221,11 @@ class CacheContractIT {
     ScanContractIT.fill(namespace.client(), 3, "v");
     Cache<String, String> cache =
         namespace
-            .connect(proxy.endpoint(), builder -> builder.callListener(counter))
+            .connect(proxy.url(), builder -> builder.callListener(counter))
             .cachePrefix(namespace.prefix());
     cache.awaitSynced(TIMEOUT);
 
-    proxy.switchTo(namespace.endpoint());
+    proxy.redirect(namespace.endpoint());
 
     eventually().until(() -> reads.get() >= 2 && cache.isSynced());
     assertThat(reads).as("the listing and the check").hasValue(2);
@@ -236,7 +237,7 @@ class CacheContractIT {
     namespace.client().put("k", "v");
     TcpProxy proxy = namespace.startProxy(namespace.endpoint());
     proxy.freeze();
-    KvorumClient client = namespace.connect(proxy.endpoint());
+    KvorumClient client = namespace.connect(proxy.url());
     Cache<String, String> patient = client.cacheKey("k");
     Cache<String, String> hasty = client.withTimeout(Duration.ofMillis(20)).cacheKey("k");
 
@@ -245,7 +246,7 @@ class CacheContractIT {
     hasty.close();
     assertFails(Reason.CLOSED, Outcome.NOT_APPLIED, () -> hasty.get("k"));
 
-    proxy.thaw();
+    proxy.heal();
     assertThat(patient.get("k")).isPresent();
   }
 

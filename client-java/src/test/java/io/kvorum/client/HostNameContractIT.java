@@ -3,7 +3,9 @@ package io.kvorum.client;
 import static io.kvorum.client.RecordingListener.TIMEOUT;
 import static io.kvorum.client.RecordingListener.eventually;
 
+import io.kvorum.e2e.proxy.TcpProxy;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,12 +36,13 @@ class HostNameContractIT {
 
   /// The arguments are the server's URL and a namespace.
   public static void main(String[] args) throws IOException {
-    URI server = URI.create(args[0]);
-    TcpProxy first = new TcpProxy(ADDRESSES.get(0), 0, server);
-    int port = first.endpoint().getPort();
+    URI url = URI.create(args[0]);
+    var server = new InetSocketAddress(url.getHost(), url.getPort());
+    TcpProxy first = TcpProxy.start(new InetSocketAddress(ADDRESSES.get(0), 0), server);
+    int port = first.port();
     try (first;
-        TcpProxy second = new TcpProxy(ADDRESSES.get(1), port, server);
-        TcpProxy third = new TcpProxy(ADDRESSES.get(2), port, server);
+        TcpProxy second = TcpProxy.start(new InetSocketAddress(ADDRESSES.get(1), port), server);
+        TcpProxy third = TcpProxy.start(new InetSocketAddress(ADDRESSES.get(2), port), server);
         KvorumClient client =
             KvorumClient.builder("members:" + port)
                 .namespace(args[1])
@@ -54,7 +57,8 @@ class HostNameContractIT {
       first.freeze();
 
       eventually().ignoreExceptions().untilAsserted(() -> client.fencedBy(lock).put("k", "v"));
-      first.switchTo(server); // so that closing does not wait for it
+      first.reset(); // so that closing does not wait for it
+      first.heal();
     }
   }
 }

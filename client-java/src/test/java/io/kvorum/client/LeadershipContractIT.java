@@ -6,6 +6,7 @@ import static io.kvorum.client.RecordingListener.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.core.RpcClient;
+import io.kvorum.e2e.proxy.TcpProxy;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -190,14 +191,15 @@ class LeadershipContractIT {
   @ContractTest
   void outageOutlastsTheSession_clusterStillHasIt_nextTermStarts() throws IOException {
     TcpProxy proxy = namespace.startProxy(namespace.endpoint());
-    Leadership candidate = newClient(proxy.endpoint(), Duration.ofSeconds(2)).campaign("e", "");
+    Leadership candidate = newClient(proxy.url(), Duration.ofSeconds(2)).campaign("e", "");
     Permit first = awaitTerm(candidate);
     RpcClient keeper = ((DefaultKvorumClient) other).runtime.rpc();
     keeper.lease().keepAlive(first.leaseId().orElseThrow(), TIMEOUT);
     proxy.freeze();
     assertThat(first.lost()).succeedsWithin(TIMEOUT);
 
-    proxy.switchTo(namespace.endpoint());
+    proxy.redirect(namespace.endpoint());
+    proxy.heal();
 
     assertThat(awaitTerm(candidate).fencingToken()).isGreaterThan(first.fencingToken());
   }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.ClientException.Reason;
 import io.kvorum.client.core.RpcClient;
+import io.kvorum.e2e.proxy.TcpProxy;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -27,7 +28,7 @@ class RestoreContractIT {
   void connect(TestNamespace namespace) throws IOException {
     restored = namespace.startServer(0);
     proxy = namespace.startProxy(namespace.startServer(0));
-    client = namespace.connect(proxy.endpoint(), builder -> builder.sessionTtl(TTL));
+    client = namespace.connect(proxy.url(), builder -> builder.sessionTtl(TTL));
     restoredClient = namespace.connect(restored, builder -> builder.sessionTtl(TTL));
   }
 
@@ -35,7 +36,7 @@ class RestoreContractIT {
     try (RpcClient admin = RpcClient.of(List.of(restored))) {
       var unused = admin.lease().grant(leaseId, TTL).join();
     }
-    proxy.switchTo(restored);
+    proxy.redirect(restored);
   }
 
   @ContractTest

@@ -1,7 +1,9 @@
 package io.kvorum.client;
 
+import io.kvorum.e2e.proxy.TcpProxy;
 import java.io.Closeable;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
@@ -75,7 +77,7 @@ final class TestNamespace implements AutoCloseable {
 
   /// Starts a proxy to `target`, for this test only.
   TcpProxy startProxy(URI target) throws IOException {
-    TcpProxy proxy = new TcpProxy("127.0.0.1", 0, target);
+    TcpProxy proxy = TcpProxy.start(new InetSocketAddress(target.getHost(), target.getPort()));
     servers.add(proxy);
     return proxy;
   }

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.client.ClientException.Outcome;
 import io.kvorum.client.ClientException.Reason;
+import io.kvorum.e2e.proxy.TcpProxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -272,14 +273,14 @@ class TransactionContractIT {
       throws Exception {
     TcpProxy proxy = namespace.startProxy(namespace.endpoint());
     proxy.freeze();
-    KvorumClient client = namespace.connect(proxy.endpoint());
+    KvorumClient client = namespace.connect(proxy.url());
     var puts =
         Stream.of("a", "b", "c")
             .map(key -> client.async().put(key, "v", Duration.ofHours(1)))
             .toList();
 
     puts.get(0).cancel(false);
-    proxy.thaw();
+    proxy.heal();
 
     puts.subList(1, 3).forEach(CompletableFuture::join);
     assertThat(client.scanPrefix("").keys()).containsExactly("b", "c");

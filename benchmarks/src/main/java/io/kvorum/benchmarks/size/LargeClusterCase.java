@@ -14,13 +14,15 @@ import io.kvorum.benchmarks.load.ProcessUsage;
 import io.kvorum.benchmarks.size.SizeReport.Column;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
-import io.kvorum.e2e.cluster.ThrottledProxy;
+import io.kvorum.e2e.proxy.TcpProxy;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.MemberPromoteRequest;
 import io.kvorum.proto.etcd.SnapshotRequest;
 import io.kvorum.proto.etcd.SnapshotResponse;
 import java.io.File;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -137,7 +139,7 @@ record LargeClusterCase(double scale) implements SizeSuite.SizeCase {
       startTwoMembers();
       List<String> voters = cluster.endpoints();
       ClusterMember third = machine.addLearner(cluster);
-      try (ThrottledProxy _ = putBehindSlowLink(third)) {
+      try (TcpProxy _ = putBehindSlowLink(third)) {
         try (ControlPlane load = startLoad(voters)) {
           measure("an empty member joins", load, () -> join(third));
           column.put("an empty member joins: snapshots", (double) third.receivedSnapshots());
@@ -154,10 +156,16 @@ record LargeClusterCase(double scale) implements SizeSuite.SizeCase {
       }
     }
 
-    private static ThrottledProxy putBehindSlowLink(ClusterMember member) throws IOException {
+    private static TcpProxy putBehindSlowLink(ClusterMember member) throws IOException {
       int port = loopbackPort();
       member.addFlags("--listen-peer-urls=http://127.0.0.1:" + port);
-      return new ThrottledProxy(URI.create(member.peerUrl()).getPort(), port, LINK_BITS_PER_SECOND);
+      TcpProxy proxy =
+          TcpProxy.start(
+              new InetSocketAddress(
+                  InetAddress.getLoopbackAddress(), URI.create(member.peerUrl()).getPort()),
+              new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+      proxy.throttle(LINK_BITS_PER_SECOND);
+      return proxy;
     }
 
     private ControlPlane startLoad(List<String> endpoints) throws InterruptedException {

@@ -12,10 +12,12 @@ import io.kvorum.common.FileOperations;
 import io.kvorum.e2e.Tmpfs;
 import io.kvorum.e2e.cluster.Cluster;
 import io.kvorum.e2e.cluster.ClusterMember;
-import io.kvorum.e2e.cluster.ThrottledProxy;
+import io.kvorum.e2e.proxy.TcpProxy;
 import io.kvorum.proto.etcd.CompactionRequest;
 import io.kvorum.proto.etcd.PutRequest;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -59,7 +61,12 @@ class SmallVolumeIT {
       refusals = 0;
       int port = loopbackPort();
 
-      try (var _ = new ThrottledProxy(URI.create(follower.peerUrl()).getPort(), port, 24e6)) {
+      try (TcpProxy proxy =
+          TcpProxy.start(
+              new InetSocketAddress(
+                  InetAddress.getLoopbackAddress(), URI.create(follower.peerUrl()).getPort()),
+              new InetSocketAddress(InetAddress.getLoopbackAddress(), port))) {
+        proxy.throttle(24e6);
         follower.start("--listen-peer-urls=http://127.0.0.1:" + port);
         long startNanos = System.nanoTime();
         for (int i = 0; follower.countLogLines("ready to serve client requests") < 2; i++) {

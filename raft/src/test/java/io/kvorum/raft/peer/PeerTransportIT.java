@@ -8,6 +8,7 @@ import static io.kvorum.raft.peer.PeerFixture.SECOND_IDENTITY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.common.PortReservations;
+import io.kvorum.e2e.proxy.TcpProxy;
 import io.kvorum.raft.RaftOptions;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.node.RaftNodeOptions;
@@ -99,7 +100,7 @@ class PeerTransportIT {
     PeerTransport first = start(FIRST_IDENTITY, limits(LIMITS.initialBackoff(), 3), firstEvents);
     PeerTransport second = start(SECOND_IDENTITY, LIMITS, secondEvents);
     InetSocketAddress ofFirst = listen(first, FIRST_IDENTITY, 0);
-    try (DisconnectingProxy proxy = new DisconnectingProxy(listen(second, SECOND_IDENTITY, 0))) {
+    try (TcpProxy proxy = TcpProxy.start(listen(second, SECOND_IDENTITY, 0))) {
       first.links().update(Map.of(SECOND, List.of(PeerAddress.plaintext(proxy.address()))));
       second.links().update(Map.of(FIRST, List.of(PeerAddress.plaintext(ofFirst))));
       firstEvents.await("round trip 2");
@@ -115,8 +116,8 @@ class PeerTransportIT {
   void peerHangs_cannotBeDialedAgain_itsSilentConnectionIsNoFallback() throws Exception {
     PeerTransport first = start(FIRST_IDENTITY, limits(LIMITS.initialBackoff(), 3), firstEvents);
     PeerTransport second = start(SECOND_IDENTITY, LIMITS, secondEvents);
-    try (DisconnectingProxy toFirst = new DisconnectingProxy(listen(first, FIRST_IDENTITY, 0));
-        DisconnectingProxy toSecond = new DisconnectingProxy(listen(second, SECOND_IDENTITY, 0))) {
+    try (TcpProxy toFirst = TcpProxy.start(listen(first, FIRST_IDENTITY, 0));
+        TcpProxy toSecond = TcpProxy.start(listen(second, SECOND_IDENTITY, 0))) {
       first.links().update(Map.of(SECOND, List.of(PeerAddress.plaintext(toSecond.address()))));
       second.links().update(Map.of(FIRST, List.of(PeerAddress.plaintext(toFirst.address()))));
       firstEvents.await("round trip 2");

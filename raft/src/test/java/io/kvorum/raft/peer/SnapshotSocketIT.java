@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.e2e.proxy.TcpProxy;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.RaftMessage.SnapshotOffer;
 import io.kvorum.raft.log.DirectoryFiles;
@@ -49,7 +50,7 @@ class SnapshotSocketIT {
   @TempDir private Path directory;
   private final PeerFixture fixture = new PeerFixture();
   private PeerServer server;
-  private DisconnectingProxy proxy;
+  private TcpProxy proxy;
   private SnapshotDialer dialer;
   private SnapshotFixture snapshotFixture;
 
@@ -75,7 +76,7 @@ class SnapshotSocketIT {
                 receiving,
                 PeerFixture.snapshots(receiving))
             .owningPort();
-    proxy = new DisconnectingProxy(addressOf(server));
+    proxy = TcpProxy.start(addressOf(server));
     dialer = dialer(FIRST_IDENTITY);
     snapshotFixture.senderState.advanceTo(9, STATE);
   }

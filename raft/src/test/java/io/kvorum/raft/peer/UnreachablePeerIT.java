@@ -8,6 +8,7 @@ import static io.kvorum.raft.peer.PeerFixture.SECOND_IDENTITY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kvorum.e2e.proxy.TcpProxy;
 import io.kvorum.raft.Input.SnapshotSent.Delivery;
 import io.kvorum.raft.log.DirectoryFiles;
 import io.kvorum.raft.peer.PeerAddress.Security;
@@ -125,8 +126,7 @@ class UnreachablePeerIT {
   @Test
   void unreachablePeer_becomesReachable_isDialedAndRecorded() throws Exception {
     TransportNode second = start(SECOND_IDENTITY, NO_SNAPSHOTS);
-    DisconnectingProxy proxy =
-        new DisconnectingProxy((InetSocketAddress) second.addresses().getFirst().socket());
+    TcpProxy proxy = TcpProxy.start((InetSocketAddress) second.addresses().getFirst().socket());
     opened.push(proxy);
     proxy.disconnectAfter(0);
     first.setPeer(SECOND, List.of(PeerAddress.plaintext(proxy.address())));

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// Forwards connections to one target. Each direction is subject to the faults of its [Link].
 ///
@@ -22,10 +23,20 @@ public final class Relay {
     static final Chunk EOF = new Chunk(ByteBuffer.allocate(0), 0);
   }
 
+  /// The number of bytes after which a connection breaks.
+  private record Quota(AtomicLong used, long limit) {
+    long remaining() {
+      return limit - used.get();
+    }
+  }
+
   private final InetSocketAddress target;
   private final Link forward;
   private final Link backward;
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
+  private final AtomicLong forwardedBytes = new AtomicLong();
+  private volatile long maxForwardedBytes = Long.MAX_VALUE;
+  private volatile Set<Socket> ignored = Set.of();
   private volatile boolean isClosed;
 
   /// Creates a relay.
@@ -49,8 +60,22 @@ public final class Relay {
     reset();
   }
 
+  void disconnectAfter(long bytes) {
+    forwardedBytes.set(0);
+    maxForwardedBytes = bytes;
+  }
+
+  long forwardedBytes() {
+    return forwardedBytes.get();
+  }
+
+  void discardBytes() {
+    ignored = Set.copyOf(sockets);
+  }
+
   /// Connects `client` to the target, or resets it if the target is unreachable.
   public void connect(Socket client) {
+    long limit = maxForwardedBytes;
     Thread.ofVirtual()
         .name("proxy-connection")
         .start(() -> {
@@ -59,8 +84,10 @@ public final class Relay {
             sockets.add(client);
             server.connect(target);
             sockets.add(server);
-            pump(client, server, forward);
-            pump(server, client, backward);
+            client.setTcpNoDelay(true);
+            server.setTcpNoDelay(true);
+            pump(client, server, forward, new Quota(forwardedBytes, limit));
+            pump(server, client, backward, new Quota(new AtomicLong(), Long.MAX_VALUE));
             if (isClosed) {
               reset();
             }
@@ -70,10 +97,10 @@ public final class Relay {
         });
   }
 
-  private void pump(Socket from, Socket to, Link link) {
+  private void pump(Socket from, Socket to, Link link, Quota quota) {
     BlockingQueue<Chunk> inFlight = new ArrayBlockingQueue<>(MAX_BUFFERED_CHUNKS);
     Thread.ofVirtual().name("proxy-read").start(() -> read(from, to, inFlight));
-    Thread.ofVirtual().name("proxy-write").start(() -> write(from, to, inFlight, link));
+    Thread.ofVirtual().name("proxy-write").start(() -> write(from, to, inFlight, link, quota));
   }
 
   private void read(Socket from, Socket to, BlockingQueue<Chunk> inFlight) {
@@ -93,12 +120,16 @@ public final class Relay {
     }
   }
 
-  private void write(Socket from, Socket to, BlockingQueue<Chunk> inFlight, Link link) {
+  private void write(
+      Socket from, Socket to, BlockingQueue<Chunk> inFlight, Link link, Quota quota) {
     boolean isBroken = false;
     try {
       for (Chunk chunk = inFlight.take(); chunk.bytes().hasRemaining(); chunk = inFlight.take()) {
-        link.await(chunk.arrivalNanos());
-        isBroken = isBroken || !tryWrite(to, chunk);
+        link.await(chunk.bytes().remaining(), chunk.arrivalNanos());
+        if (link == forward && ignored.contains(from)) {
+          continue;
+        }
+        isBroken = isBroken || !tryWrite(to, chunk, quota);
         if (isBroken) {
           abortBoth(from, to); // Keep draining, so that the reader does not block.
         }
@@ -109,10 +140,13 @@ public final class Relay {
     halfClose(from, to);
   }
 
-  private static boolean tryWrite(Socket to, Chunk chunk) {
+  private static boolean tryWrite(Socket to, Chunk chunk, Quota quota) {
+    int length = Math.clamp(quota.remaining(), 0, chunk.bytes().remaining());
+    quota.used().addAndGet(length);
+    boolean hasQuota = quota.remaining() > 0;
     try {
-      to.getOutputStream().write(chunk.bytes().array());
-      return true;
+      to.getOutputStream().write(chunk.bytes().array(), 0, length);
+      return hasQuota;
     } catch (IOException _) {
       return false;
     }

@@ -1,16 +1,18 @@
 package io.kvorum.e2e.proxy;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.URI;
 import java.time.Duration;
 
-/// A fault-injecting TCP proxy on the loopback interface. It can block or delay either direction,
-/// reset connections, and refuse new ones.
-public final class TcpProxy implements AutoCloseable {
+/// A fault-injecting TCP proxy on the loopback interface. It can block, delay or throttle either
+/// direction, reset connections, and refuse new ones.
+public final class TcpProxy implements Closeable {
   /// The direction in which data flows.
   public enum Direction {
     /// From the client to the target.
@@ -32,14 +34,34 @@ public final class TcpProxy implements AutoCloseable {
 
   /// Starts a proxy to `target` on a free loopback port.
   public static TcpProxy start(InetSocketAddress target) throws IOException {
+    return start(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), target);
+  }
+
+  /// Starts a proxy to `target` that listens on `address`.
+  public static TcpProxy start(InetSocketAddress address, InetSocketAddress target)
+      throws IOException {
     TcpProxy proxy =
-        new TcpProxy(new ServerSocket(0, 128, InetAddress.getLoopbackAddress()), target);
+        new TcpProxy(new ServerSocket(address.getPort(), 128, address.getAddress()), target);
     Thread.ofVirtual().name("proxy-accept").start(proxy::accept);
     return proxy;
   }
 
   public int port() {
     return serverSocket.getLocalPort();
+  }
+
+  public InetSocketAddress address() {
+    return new InetSocketAddress(serverSocket.getInetAddress(), port());
+  }
+
+  public URI url() {
+    return URI.create("http://" + serverSocket.getInetAddress().getHostAddress() + ":" + port());
+  }
+
+  /// Blocks both directions, but still accepts connections, like a process that has been stopped.
+  public void freeze() {
+    forward.block();
+    backward.block();
   }
 
   /// Blocks one direction of all current and future connections.
@@ -52,6 +74,27 @@ public final class TcpProxy implements AutoCloseable {
     link(direction).delay(delay);
   }
 
+  /// Limits the rate of each direction, which all connections share.
+  public void throttle(double bitsPerSecond) {
+    forward.throttle(bitsPerSecond);
+    backward.throttle(bitsPerSecond);
+  }
+
+  /// Resets new connections once clients have sent this many more bytes. [#heal] does not undo it.
+  public void disconnectAfter(long bytes) {
+    relay.disconnectAfter(bytes);
+  }
+
+  /// Returns how many bytes of clients have been forwarded since the last [#disconnectAfter].
+  public long forwardedBytes() {
+    return relay.forwardedBytes();
+  }
+
+  /// Keeps the existing connections open, but discards all that their clients send from now on.
+  public void discardBytes() {
+    relay.discardBytes();
+  }
+
   /// Resets all connections.
   public void reset() {
     relay.reset();
@@ -62,6 +105,11 @@ public final class TcpProxy implements AutoCloseable {
     Relay previous = relay;
     relay = new Relay(target, forward, backward);
     previous.close();
+  }
+
+  /// Like [#redirect(InetSocketAddress)], for the host and port of a URL.
+  public void redirect(URI target) {
+    redirect(new InetSocketAddress(target.getHost(), target.getPort()));
   }
 
   /// Resets new connections as soon as they are accepted.
