@@ -35,6 +35,7 @@
   <modules>
     <module>common</module>
     <module>proto</module>
+    <module>e2e/proxy</module>
     <module>raft</module>
     <module>lease</module>
     <module>client-core</module>
@@ -103,7 +104,8 @@
     <grpc.version>1.86.0</grpc.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <htm.version>3.1.1</htm.version>
-    <jackson.version>2.23.1</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
+    <jackson-2.version>2.23.1</jackson-2.version>
     <jackson-annotations.version>2.23</jackson-annotations.version>
     <java-diff-utils.version>4.18</java-diff-utils.version>
     <aws-sdk.version>2.61.10</aws-sdk.version>
@@ -157,7 +159,7 @@
     <source-plugin.version>3.5.0</source-plugin.version>
     <javadoc-plugin.version>3.12.0</javadoc-plugin.version>
     <cyclonedx-plugin.version>2.9.3</cyclonedx-plugin.version>
-    <enforcer-plugin.version>3.7.0</enforcer-plugin.version>
+    <enforcer-plugin.version>3.8.0</enforcer-plugin.version>
 
     <!-- Selects a toolchain even if Maven itself runs on JDK 25. Otherwise `java` comes from the PATH. -->
     <toolchain.jdk.mode>Never</toolchain.jdk.mode>
@@ -177,6 +179,11 @@
       <dependency>
         <groupId>io.kvorum</groupId>
         <artifactId>kvorum-common</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.kvorum</groupId>
+        <artifactId>kvorum-proxy</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -436,14 +443,25 @@
         <version>${jackson-annotations.version}</version>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
+        <groupId>tools.jackson.core</groupId>
         <artifactId>jackson-core</artifactId>
         <version>${jackson.version}</version>
       </dependency>
       <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
+        <groupId>tools.jackson.core</groupId>
         <artifactId>jackson-databind</artifactId>
         <version>${jackson.version}</version>
+      </dependency>
+      <!-- jetcd and Spring still depend on Jackson 2. -->
+      <dependency>
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-core</artifactId>
+        <version>${jackson-2.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-databind</artifactId>
+        <version>${jackson-2.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>
