@@ -4,6 +4,7 @@ import static io.kvorum.mvcc.KeyOrder.KEY_ORDER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.mvcc.HistoryEvent.PrevKvMode;
 import io.kvorum.mvcc.LogScript.Entry;
 import io.kvorum.mvcc.rocks.ColumnFamily;
 import io.kvorum.mvcc.rocks.KeyUsage;
@@ -266,7 +267,12 @@ final class ModelRun implements AutoCloseable {
         assertThat(txn.hash()).isEqualTo(model.hash(txn.pinnedState().view()));
       }
       if (random.nextInt(8) == 0) {
-        checkHistory(txn, Math.max(2, random.nextInt(3) == 0 ? oldest : revision));
+        checkHistory(txn, model, Math.max(2, random.nextInt(3) == 0 ? oldest : revision));
+      }
+      // Only the events at the start of the undo window can lack their previous values.
+      long intact = Math.max(1, Math.max(txn.retainedRevision(), longerModel.compacted())) + 1;
+      if (intact < compacted && random.nextInt(32) == 0) {
+        checkHistory(txn, longerModel, random.nextLong(intact, compacted));
       }
       if (random.nextInt(32) == 0) {
         assertThat(txn.hashKv(revision))
@@ -295,9 +301,11 @@ final class ModelRun implements AutoCloseable {
     if (compacted > 1) {
       assertThat(resultOf(txn, query, compacted - 1))
           .isEqualTo(RevisionOutOfRangeException.Kind.COMPACTED);
+    }
+    if (txn.retainedRevision() > 1) {
       try {
-        txn.history(RangeSet.ALL, compacted - 1, 10, 1000);
-        throw new AssertionError("history below the compacted revision");
+        txn.history(RangeSet.ALL, txn.retainedRevision() - 1, 10, 1000);
+        throw new AssertionError("history below the undo window");
       } catch (RevisionOutOfRangeException refused) {
         assertThat(refused.kind()).isEqualTo(RevisionOutOfRangeException.Kind.COMPACTED);
       }
@@ -336,16 +344,26 @@ final class ModelRun implements AutoCloseable {
     }
   }
 
-  private void checkHistory(ReadTxn txn, long from) {
-    checkHistory(txn, from, List.of(KeyRange.all()));
-    checkHistory(
+  private void checkHistory(ReadTxn txn, NaiveStore reference, long from) {
+    List<ChangeSet> all = reference.eventsFrom(from);
+    checkSlices(txn, from, all, List.of(KeyRange.all()));
+    checkSlices(
         txn,
         from,
+        all,
         Stream.generate(() -> script.range(random)).limit(random.nextInt(1, 4)).toList());
+    if (!all.isEmpty()) {
+      List<Change> first = all.getFirst().changes();
+      int sub = random.nextInt(first.size() + 1);
+      List<Change> visited = new ArrayList<>();
+      txn.forEachEvent(
+          new Revision(from, sub), from, PrevKvMode.INCLUDE, it -> visited.add(it.change().get()));
+      assertThat(visited).as("from %d.%d", from, sub).isEqualTo(first.subList(sub, first.size()));
+    }
   }
 
-  private void checkHistory(ReadTxn txn, long from, List<KeyRange> ranges) {
-    List<ChangeSet> expected = NaiveStore.only(ranges, model.eventsFrom(from));
+  private void checkSlices(ReadTxn txn, long from, List<ChangeSet> all, List<KeyRange> ranges) {
+    List<ChangeSet> expected = NaiveStore.only(ranges, all);
     List<ChangeSet> actual = new ArrayList<>();
     long next = from;
     while (next <= txn.currentRevision()) {
