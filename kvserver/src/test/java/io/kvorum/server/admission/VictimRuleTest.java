@@ -43,7 +43,9 @@ class VictimRuleTest {
                       i,
                       client(random),
                       random.nextInt(1, maxBytes),
-                      random.nextInt(3) > 0 ? Need.STARVED : Need.values()[random.nextInt(3)],
+                      random.nextInt(3) > 0
+                          ? Need.STARVED
+                          : List.of(Need.values()).get(random.nextInt(3)),
                       random.nextInt(3) > 0))
               .toList();
 
@@ -67,8 +69,8 @@ class VictimRuleTest {
         .sorted(
             Comparator.comparing((Claim<Integer> it) -> it.client().isAnonymous())
                 .thenComparing(Claim::need)
-                .thenComparing(it -> held(TENANT, it.client()) + it.bytes())
-                .thenComparing(it -> held(CONNECTION, it.client()) + it.bytes()))
+                .thenComparingLong(it -> held(TENANT, it.client()) + it.bytes())
+                .thenComparingLong(it -> held(CONNECTION, it.client()) + it.bytes()))
         .map(it -> new Verdict<>(it.item(), victims(it).stream().map(Holding::item).toList()))
         .filter(verdict -> !verdict.victims().isEmpty())
         .findFirst();
@@ -127,8 +129,8 @@ class VictimRuleTest {
   }
 
   private Comparator<Holding<Integer>> heavierOwner(Function<ClientId, Object> owner) {
-    return Comparator.comparing((Holding<Integer> it) -> -held(owner, it.client()))
-        .thenComparing(it -> holdings.indexOf(ownedBy(holdings, owner, it.client()).getFirst()));
+    return Comparator.comparingLong((Holding<Integer> it) -> -held(owner, it.client()))
+        .thenComparingInt(it -> holdings.indexOf(ownedBy(holdings, owner, it.client()).getFirst()));
   }
 
   private long held(Function<ClientId, Object> owner, ClientId client) {

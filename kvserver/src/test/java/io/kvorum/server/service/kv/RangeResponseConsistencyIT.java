@@ -74,7 +74,7 @@ class RangeResponseConsistencyIT {
   void randomRanges_servedWithoutSpareMemory_matchStore() {
     try (HeldMemory _ = fixture.reserveAll()) {
       assertRandomRanges(SortOrder.values(), SortTarget.values());
-      randomRangeStreams_chunksMerged_matchUnaryRange();
+      assertRandomRangeStreams();
     }
 
     assertHoldsNothing();
@@ -129,6 +129,10 @@ class RangeResponseConsistencyIT {
   /// Case 73.
   @Test
   void randomRangeStreams_chunksMerged_matchUnaryRange() {
+    assertRandomRangeStreams();
+  }
+
+  private void assertRandomRangeStreams() {
     for (int round = 0; round < ROUNDS; round++) {
       RangeRequest request =
           request(
