@@ -18,7 +18,7 @@ final class ChunkSizer {
 
   private ChunkSizer() {}
 
-  /// @param start the first bytes of the encoded message, or all of them
+  /// @param start the encoded message, up to any byte
   /// @param encodedBytes the size of the whole message, including its length prefix
   /// @param keyValues the maximum number of key-values in the bytes that are not in `start`
   static long chunkBytes(Descriptor type, InputStream start, long encodedBytes, long keyValues) {
@@ -32,7 +32,7 @@ final class ChunkSizer {
       return uncountedBytes == 0
           ? jsonBytes
           : jsonBytes
-              + Math.ceilDiv(4 * uncountedBytes, 3)
+              + Math.ceilDiv(4 * (uncountedBytes + transcoder.bufferedBytes()), 3)
               + keyValues * KEY_VALUE_OVERHEAD_BYTES
               + MESSAGE_OVERHEAD_BYTES;
     } catch (IOException e) {

@@ -93,6 +93,11 @@ final class ResponseTranscoder {
     return stack.isEmpty() && varintBits == 0;
   }
 
+  /// Returns how many bytes of a value have been consumed, but not yet converted.
+  int bufferedBytes() {
+    return chunkPosition;
+  }
+
   /// Consumes one varint byte: seven bits, least significant group first, and a continuation bit.
   private void readVarintByte(int next) {
     position++;
