@@ -12,11 +12,13 @@ import java.util.List;
 import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.assertj.core.api.ThrowingConsumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Checks that the mutants of `e2e/sim --mutants` and `e2e/nemesis --mutants`, which only the full
 /// tier runs, still fit the sources. If you change something that a mutant uses, update the mutant.
+@Tag("full")
 class MutantsIT {
   private static final Path ROOT = Path.of(System.getProperty("kvorum.root"));
   private static final String PATCHED_FILE = "+++ b/";

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Checks that a client's work on the shared threads is proportional to what it sends and receives,
 /// no matter what it has stored in the member. [Sweep] explains the rule.
-@Tag("slow")
+@Tag("full")
 class ProportionalWorkIT {
   /// Each loop is counted separately, so small sizes suffice, and a failure names the method.
   private static final Sweep.Scale SMALL = new Sweep.Scale(128, 128, 128, 20_000);
@@ -27,7 +27,6 @@ class ProportionalWorkIT {
   }
 
   @Test
-  @Tag("full")
   void attackerWithFourTimesTheState_sendsEveryRequest_noLoopGrowsMoreThanEightfold()
       throws Exception {
     assertThat(sweep(Meter.Unit.ITERATIONS, SMALL, 1, 32 << 20)).isEmpty();
@@ -35,7 +34,6 @@ class ProportionalWorkIT {
 
   /// A follower forwards requests to the leader, which is work for `peer` on both.
   @Test
-  @Tag("full")
   void attackerAtAFollower_sendsEveryRequest_noLoopGrowsMoreThanEightfold() throws Exception {
     var scale = new Sweep.Scale(256, 1_024, 256, 100_000);
 
