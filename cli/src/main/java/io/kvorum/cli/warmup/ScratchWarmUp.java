@@ -67,7 +67,11 @@ public final class ScratchWarmUp implements WarmUpLoad.Run {
         || FileOperations.usableBytes(config.identity().dataDirectory()) < MIN_FREE_DISK_BYTES
         || !hasC2()) {
       log.atInfo()
-          .addKeyValue("reason", "that needs a core, 1 GiB of memory, and 1 GiB of free disk space")
+          .addKeyValue(
+              "reason",
+              hasC2()
+                  ? "that needs 1 GiB of memory, and 1 GiB of free disk space"
+                  : "the JVM's C2 compiler is off, as it is by default below one core")
           .log("not warming up");
       return Optional.empty();
     }
