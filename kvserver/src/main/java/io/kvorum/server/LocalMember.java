@@ -332,7 +332,6 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
             replica.transfers(),
             replica.snapshots()::incoming,
             diskGuard::rejectsGrowth,
-            server.clients::clientHosts,
             report -> {
               report.getHistoryBuilder().setUndoWindow(trimmer.report());
               report.addAllRejections(replica.peers().rejections());
@@ -456,7 +455,7 @@ final class LocalMember implements MemberBackend, AutoCloseable, Supervisor.Supe
 
   private void warmUpAndServe() throws StartupException {
     WarmUpLoad load = server.warmUpLoad.getAndSet(null);
-    if (load == null || config.get(WARM_UP_TIMEOUT).isZero() || server.clients.hasAcceptedGrpc()) {
+    if (load == null || config.get(WARM_UP_TIMEOUT).isZero() || server.clients.isNeeded()) {
       server.clients.onReady();
       return;
     }

@@ -4,7 +4,6 @@ import static io.kvorum.server.RunningMember.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.grpc.Attributes;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
@@ -12,14 +11,10 @@ import io.kvorum.proto.etcd.KVGrpc;
 import io.kvorum.proto.etcd.MaintenanceGrpc;
 import io.kvorum.proto.etcd.MoveLeaderRequest;
 import io.kvorum.proto.etcd.RangeRequest;
+import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.server.member.WarmUpLoad;
 import io.netty.channel.Channel;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.Socket;
-import java.net.SocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -35,12 +30,11 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Restarts a member of a busy cluster, with a load that ends only when the test says so (decision
-/// 36). The cluster's regular clients are at 127.0.0.1.
+/// 36). All clients share one address.
 @Tag("slow")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @SuppressWarnings("NullAway.Init") // initialized by start
 class WarmUpIT {
-  private static final String OTHER_HOST = "127.0.0.2";
   private static final String WARMING_UP = "503 [-]state failed: the member is warming up";
   private static final RangeRequest GET =
       RangeRequest.newBuilder().setKey(RunningMember.bytes("key")).build();
@@ -86,7 +80,7 @@ class WarmUpIT {
   }
 
   /// Restarts the third member, and keeps the leader busy until the load has started.
-  private ManualLoad restart(String timeout) throws Exception {
+  private ManualLoad restart(String timeout, boolean refusesClients) throws Exception {
     leader.becomeLeader();
     restarted.stop();
     keepLeaderBusy();
@@ -96,7 +90,10 @@ class WarmUpIT {
           started.complete(new ManualLoad());
           return Optional.of(started.join());
         };
-    restarted.launch(it -> it.set("warm-up-timeout", timeout).warmUp(load));
+    restarted.launch(it ->
+        it.set("warm-up-timeout", timeout)
+            .set("warm-up-refuse-clients", String.valueOf(refusesClients))
+            .warmUp(load));
     while (!started.isDone()) {
       keepLeaderBusy();
     }
@@ -111,7 +108,11 @@ class WarmUpIT {
   }
 
   private ManualLoad restartAndAwaitWarmUp() throws Exception {
-    ManualLoad load = restart("1h");
+    return restartAndAwaitWarmUp(false);
+  }
+
+  private ManualLoad restartAndAwaitWarmUp(boolean refusesClients) throws Exception {
+    ManualLoad load = restart("1h", refusesClients);
     eventually(() -> assertThat(restarted.getWithStatus("/readyz")).startsWith(WARMING_UP));
     return load;
   }
@@ -123,11 +124,11 @@ class WarmUpIT {
   }
 
   @Test
-  void warmingUp_isLiveButRefusesClientsThatTheOthersServe_untilItIsWarm() throws Exception {
-    ManualLoad load = restartAndAwaitWarmUp();
+  void warmingUp_isToldToRefuseClients_isLiveButRefusesThemUntilItIsWarm() throws Exception {
+    ManualLoad load = restartAndAwaitWarmUp(true);
 
     assertThat(restarted.getWithStatus("/livez")).startsWith("200");
-    assertThatThrownBy(() -> restarted.kv().range(GET)).isInstanceOf(StatusRuntimeException.class);
+    assertThatThrownBy(this::getOnNewConnection).isInstanceOf(StatusRuntimeException.class);
     assertThat(restarted.post("/v3/kv/put", "{\"key\":\"YQ==\"}").statusCode()).isEqualTo(503);
     assertThat(restarted.getWithStatus("/readyz")).startsWith(WARMING_UP);
 
@@ -171,52 +172,33 @@ class WarmUpIT {
   }
 
   @Test
-  void warmingUp_grpcClientOfNoOtherMember_isServedOnItsFirstConnection() throws Exception {
+  void warmingUp_grpcClientConnects_isServedOnItsFirstConnection() throws Exception {
     ManualLoad load = restartAndAwaitWarmUp();
+
+    assertThat(getOnNewConnection().getHeader().getMemberId()).isEqualTo(restartedId);
+
+    assertServes(load);
+  }
+
+  /// A channel that stayed open would connect again, and end the next test's warm-up.
+  private RangeResponse getOnNewConnection() {
     ManagedChannel channel =
-        NettyChannelBuilder.forTarget(restarted.endpoint())
-            .usePlaintext()
-            .localSocketPicker(
-                new NettyChannelBuilder.LocalSocketPicker() {
-                  @Override
-                  public SocketAddress createSocketAddress(
-                      SocketAddress remote, Attributes attributes) {
-                    return new InetSocketAddress(OTHER_HOST, 0);
-                  }
-                })
-            .build();
+        NettyChannelBuilder.forTarget(restarted.endpoint()).usePlaintext().build();
     try {
-      var kv = KVGrpc.newBlockingStub(channel).withDeadlineAfter(Duration.ofMinutes(1));
-      assertThat(kv.range(GET).getHeader().getMemberId()).isEqualTo(restartedId);
+      return KVGrpc.newBlockingStub(channel).withDeadlineAfter(Duration.ofMinutes(1)).range(GET);
     } finally {
       channel.shutdownNow();
     }
-    assertServes(load);
   }
 
   @Test
-  void warmingUp_gatewayClientOfNoOtherMember_isServed_butAProbeChangesNothing() throws Exception {
+  void warmingUp_gatewayIsCalled_serves_butAProbeChangesNothing() throws Exception {
     ManualLoad load = restartAndAwaitWarmUp();
 
-    assertThat(sendFromOtherHost("GET /readyz", "")).contains(" 503 ", "warming up");
-    assertThat(sendFromOtherHost("POST /v3/kv/range", "{\"key\":\"YQ==\"}")).contains(" 200 ");
+    assertThat(restarted.getWithStatus("/readyz")).startsWith(WARMING_UP);
+    assertThat(restarted.post("/v3/kv/range", "{\"key\":\"YQ==\"}").statusCode()).isEqualTo(200);
 
     assertServes(load);
-  }
-
-  private String sendFromOtherHost(String requestLine, String body) throws IOException {
-    try (Socket socket =
-        new Socket(
-            InetAddress.getLoopbackAddress(),
-            restarted.embedded().clientPort(),
-            InetAddress.getByName(OTHER_HOST),
-            0)) {
-      String request =
-          "%s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s"
-              .formatted(requestLine, restarted.endpoint(), body.length(), body);
-      socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
-      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-    }
   }
 
   /// That client would go on sending its calls here.
@@ -234,7 +216,8 @@ class WarmUpIT {
         };
     leader.becomeLeader();
     restarted.stop();
-    restarted.launch(it -> it.hooks(partition).warmUp(FORBIDDEN));
+    restarted.launch(
+        it -> it.set("warm-up-refuse-clients", "true").hooks(partition).warmUp(FORBIDDEN));
     eventually(() -> {
       restarted.channel().resetConnectBackoff();
       assertThat(restarted.status().getLeader()).isZero();
@@ -251,7 +234,7 @@ class WarmUpIT {
 
   @Test
   void loadNeverEnds_timeoutPasses_serves() throws Exception {
-    assertServes(restart("100ms"));
+    assertServes(restart("100ms", false));
   }
 
   @Test

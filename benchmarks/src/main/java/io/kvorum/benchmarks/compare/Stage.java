@@ -96,7 +96,10 @@ record Stage(String name, Preload preload, Launcher launcher, List<BenchmarkCase
   ///
   /// @param scale multiplies the loads
   static List<Stage> rollingRestarts(double scale) {
-    Launcher launcher = YIELD_TO_CLIENTS.through("taskset", "-c", RollingRestartCase.OWN_CORE);
+    Launcher launcher =
+        YIELD_TO_CLIENTS
+            .through("taskset", "-c", RollingRestartCase.OWN_CORE)
+            .through("env", "KVORUM_WARM_UP_REFUSE_CLIENTS=true");
     return Stream.of(
             new RollingRestartCase(
                 "%.0f requests per second".formatted(600 * scale), Shape.small(3_000).times(scale)),

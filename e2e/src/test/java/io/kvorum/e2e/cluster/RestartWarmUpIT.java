@@ -35,7 +35,8 @@ class RestartWarmUpIT {
       ClusterMember member = cluster.followers().getFirst();
       Path auditLog = directory.resolve("audit.log");
       member.setCommand(withC2(ServerKind.KVORUM.command()));
-      member.addFlags("--audit-log=" + auditLog, "--warm-up-timeout=30s");
+      member.addFlags(
+          "--audit-log=" + auditLog, "--warm-up-timeout=30s", "--warm-up-refuse-clients");
 
       ProcessHandle orphan = restartUntilItsLoadRuns(member, leader);
       member.kill();

@@ -162,6 +162,14 @@ public final class KvorumSettings {
           NOT_COMPARED,
           "Longest time for which a starting member of a busy cluster warms up while the others"
               + " serve the clients. 0 disables that. An embedded member never warms up.");
+  public static final Setting<Boolean> WARM_UP_REFUSE_CLIENTS =
+      ROWS.add(
+          "warm-up-refuse-clients",
+          BOOL,
+          "false",
+          NOT_COMPARED,
+          "Refuses clients during a warm-up, which the first client otherwise ends. Set it only if"
+              + " every client can fail over to another member.");
   public static final Setting<Integer> MAX_KEY_BYTES =
       ROWS.add(
           "max-key-bytes",

@@ -38,14 +38,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /// Builds this member's health report from state in memory, and collects the reports of all
 /// members. It responds to peers even while this member is still starting. Thread-safe.
 public final class HealthReporter {
-  /// Keeps a report small. A client that is left out ends a warm-up, which is safe.
-  private static final int MAX_CLIENT_HOSTS = 10_000;
-
   private final MemberConfig config;
   private final Sources sources;
   private final HealthRecorder recorder;
@@ -68,7 +64,6 @@ public final class HealthReporter {
       LeadershipTransferManager transfers,
       Supplier<Optional<SnapshotProgress>> incomingSnapshot,
       BooleanSupplier rejectsGrowth,
-      Supplier<Stream<String>> clientHosts,
       Consumer<HealthReport.Builder> others,
       InstantSource clock) {}
 
@@ -116,19 +111,15 @@ public final class HealthReporter {
     return callAll(HealthReportRequest.newBuilder().setBrief(true).build());
   }
 
-  /// Like [#collectBrief], and also asks where their clients are, and how busy.
-  public CompletableFuture<ClusterReport> collectWithClients() {
-    return callAll(HealthReportRequest.newBuilder().setBrief(true).setWithClients(true).build());
+  /// Like [#collectBrief], and also asks for their rates of requests.
+  public CompletableFuture<ClusterReport> collectWithRates() {
+    return callAll(HealthReportRequest.newBuilder().setBrief(true).setWithRate(true).build());
   }
 
   private HealthReport respond(HealthReportRequest request) {
     HealthReport report = request.getBrief() ? briefReport() : report();
-    return request.getWithClients()
-        ? report.toBuilder()
-            .addAllClientHosts(
-                sources.clientHosts().get().distinct().limit(MAX_CLIENT_HOSTS).toList())
-            .setRequestsPerSecond(progress.requestsPerSecond())
-            .build()
+    return request.getWithRate()
+        ? report.toBuilder().setRequestsPerSecond(progress.requestsPerSecond()).build()
         : report;
   }
 

@@ -1,5 +1,7 @@
 package io.kvorum.server.member;
 
+import static io.kvorum.server.config.KvorumSettings.WARM_UP_REFUSE_CLIENTS;
+
 import io.grpc.ServerStreamTracer;
 import io.kvorum.common.Threads;
 import io.kvorum.server.config.MemberConfig;
@@ -12,7 +14,6 @@ import io.kvorum.server.lifecycle.Lifecycle;
 import io.kvorum.server.lifecycle.LifecycleEvent;
 import io.kvorum.server.lifecycle.ServerState;
 import io.kvorum.server.transport.grpc.ClientPort;
-import io.kvorum.server.transport.net.ConnectionAdmitter;
 import io.kvorum.server.transport.net.HttpExchange;
 import io.kvorum.server.transport.net.ListenerSpec;
 import io.kvorum.server.transport.net.NettyEventLoops;
@@ -26,10 +27,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,8 +45,8 @@ public final class ClientEndpoint implements AutoCloseable {
   private final HttpEndpoints http;
   private final ClientPort port;
   private volatile boolean isAttached;
-  private volatile boolean hasAcceptedGrpc;
-  private volatile Consumer<String> clientListener = host -> {};
+  private volatile boolean isNeeded;
+  private volatile Runnable clientListener = () -> {};
 
   /// @param sites receives an executor on which the sites can block
   /// @throws IOException if a client URL or a certificate is unusable; nothing is left open
@@ -107,42 +106,38 @@ public final class ClientEndpoint implements AutoCloseable {
             config.listeners(),
             grpc,
             this::acceptsGrpc,
-            this::onGrpcClient,
+            this::onClient,
             this::handleHttp,
             http.forMetricsUrl()),
         hook);
   }
 
-  private void onGrpcClient(String host) {
-    clientListener.accept(host);
-    if (acceptsGrpc()) {
-      hasAcceptedGrpc = true;
+  /// A client opens a gRPC connection, or calls the JSON gateway. Nothing tells whether it knows
+  /// another member, so it needs this one unless the operator says otherwise. So does one that is
+  /// let in while the member waits for a quorum, because it will go on sending its calls here.
+  private void onClient() {
+    if (acceptsGrpc() || !config.get(WARM_UP_REFUSE_CLIENTS)) {
+      isNeeded = true;
+      clientListener.run();
     }
   }
 
-  /// Returns whether a gRPC client has been let in, as happens while the member waits for a quorum.
-  public boolean hasAcceptedGrpc() {
-    return hasAcceptedGrpc;
+  /// Returns whether a client has come that must not wait for a warm-up (decision 36).
+  public boolean isNeeded() {
+    return isNeeded;
   }
 
   private void handleHttp(HttpExchange exchange) {
     if (Gateway.handles(exchange.request().path())) {
-      clientListener.accept(exchange.account().connection().activity().host());
+      onClient();
     }
     http.handle(exchange);
   }
 
-  /// Sets who is told the address of each client that opens a gRPC connection or calls the JSON
-  /// gateway. It runs on an event loop, before the state decides whether the client is served.
-  void setClientListener(Consumer<String> listener) {
+  /// Sets who is told of each client that [needs the member][#isNeeded]. It runs on an event loop,
+  /// before the state decides whether the client is served.
+  void setClientListener(Runnable listener) {
     clientListener = listener;
-  }
-
-  /// Returns the IP address of each open connection.
-  public Stream<String> clientHosts() {
-    return port.ledger().connections().stream()
-        .map(connection -> connection.activity().host())
-        .filter(host -> !host.equals(ConnectionAdmitter.UNIX_ADDRESS));
   }
 
   /// A connected client sends its calls here instead of to another member, so gRPC connections are

@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Keeps clients away from a member while a [WarmUpLoad] runs, for as long as the other members can
-/// serve them (decision 36).
+/// Keeps a member unready while a [WarmUpLoad] runs, for as long as the other members can serve the
+/// clients (decision 36).
 ///
 /// [#runThenServe] runs on the thread that starts the member. A client that needs the member ends
 /// the warm-up from its event loop, so that its connection is accepted.
@@ -32,10 +32,11 @@ public final class WarmUp {
   private static final int CONNECT_POLLS = 4;
 
   private static final String TOO_FEW_SERVE = "too few other members serve clients";
+  private static final String NEEDED = "a client has connected";
 
   private final Sources sources;
   private final long startNanos;
-  private volatile ServingPeers peers;
+  private ServingPeers peers;
 
   /// The parts of the member that warms up.
   public record Sources(
@@ -46,7 +47,7 @@ public final class WarmUp {
       LeadershipTransferManager transfers,
       LongSupplier nanoClock) {
     private ServingPeers poll() {
-      return new ServingPeers(reporter.collectWithClients().join());
+      return new ServingPeers(reporter.collectWithRates().join());
     }
   }
 
@@ -85,7 +86,7 @@ public final class WarmUp {
 
   private void await(CompletableFuture<Void> finished, Duration timeout)
       throws InterruptedException {
-    sources.clients().setClientListener(this::onClient);
+    sources.clients().setClientListener(() -> end(NEEDED));
     sources.lifecycle().on(new LifecycleEvent.WarmUpStarted());
     try {
       int failedPolls = 0;
@@ -93,6 +94,8 @@ public final class WarmUp {
         failedPolls = peers.areQuorum() ? 0 : failedPolls + 1;
         if (finished.isDone()) {
           end(finished.isCompletedExceptionally() ? "its load has failed" : "its load has ended");
+        } else if (sources.clients().isNeeded()) {
+          end(NEEDED); // before the listener was set
         } else if (elapsed().compareTo(timeout) >= 0) {
           end("--warm-up-timeout has passed");
         } else if (failedPolls >= MAX_FAILED_POLLS) {
@@ -105,19 +108,13 @@ public final class WarmUp {
         }
       }
     } finally {
-      sources.clients().setClientListener(host -> {});
+      sources.clients().setClientListener(() -> {});
     }
   }
 
   private boolean handOverLeadership() {
     peers.successor().map(sources.transfers()::transferTo).ifPresent(CompletableFuture::join);
     return !sources.isLeader().getAsBoolean();
-  }
-
-  private void onClient(String host) {
-    if (!peers.haveClientAt(host)) {
-      end("the client at " + host + " is connected to no other member");
-    }
   }
 
   private Duration elapsed() {

@@ -11,9 +11,9 @@ import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// The first member warms up. Each of the others has clients at 127.0.0.1, ::1, and 10.0.0.9.
+/// The first member warms up.
 class ServingPeersTest {
-  private static ServingPeers peers(String states, String peerHost, long requestsPerSecond) {
+  private static ServingPeers peers(String states, long requestsPerSecond) {
     List<MemberResponse<HealthReport>> members = new ArrayList<>();
     for (String state : ("warming_up " + states).trim().split(" ", -1)) {
       HealthReport.Builder report = HealthReport.newBuilder();
@@ -23,13 +23,8 @@ class ServingPeersTest {
       report.getDiskBuilder().setStalledMillis(state.equals("stalled") ? 3000 : 0);
       report.getDiskBuilder().getDataSpaceBuilder().setNearlyFull(state.equals("full"));
       report.setRequestsPerSecond(requestsPerSecond);
-      report.addAllClientHosts(
-          members.isEmpty() ? List.of("10.0.0.1") : List.of("127.0.0.1", "::1", "10.0.0.9"));
       Member.Builder member =
-          Member.newBuilder()
-              .setId(members.size() + 1)
-              .setLearner(state.equals("learner"))
-              .addPeerUrls("https://" + peerHost + ":2380");
+          Member.newBuilder().setId(members.size() + 1).setLearner(state.equals("learner"));
       members.add(
           new MemberResponse<>(
               member.build(),
@@ -52,34 +47,18 @@ class ServingPeersTest {
     "serving serving warming_up catching_up, false"
   })
   void others_inTheseStates_areAQuorumOnlyIfEnoughVotersServe(String states, boolean expected) {
-    assertThat(peers(states, "n", 0).areQuorum()).isEqualTo(expected);
+    assertThat(peers(states, 0).areQuorum()).isEqualTo(expected);
   }
 
   @ParameterizedTest
   @CsvSource({"24, false", "25, true"})
   void twoOthers_atThisRateEach_areBusyFromFiftyInAll(long rate, boolean expected) {
-    assertThat(peers("serving serving", "n", rate).areBusy()).isEqualTo(expected);
-  }
-
-  /// With kubeadm, each API server is at the loopback address of its own member's machine.
-  @ParameterizedTest
-  @CsvSource({
-    "10.0.0.2, 127.0.0.1, false",
-    "10.0.0.2, ::1, false",
-    "10.0.0.2, 10.0.0.9, true",
-    "10.0.0.2, 10.0.0.1, false",
-    "localhost, 127.0.0.1, true",
-    "[::1], ::1, true"
-  })
-  void client_atThisAddress_isKnownOnlyIfTheOthersMeanTheSameHost(
-      String peerHost, String client, boolean expected) {
-    assertThat(peers("serving serving", peerHost, 0).haveClientAt(client)).isEqualTo(expected);
+    assertThat(peers("serving serving", rate).areBusy()).isEqualTo(expected);
   }
 
   @ParameterizedTest
   @CsvSource({"full serving, 3", "stalled serving, 3", "full full, 0"})
   void successor_isAServingVoterWithRoom(String states, long expected) {
-    assertThat(peers(states, "n", 0).successor().map(it -> it.value()).orElse(0L))
-        .isEqualTo(expected);
+    assertThat(peers(states, 0).successor().map(it -> it.value()).orElse(0L)).isEqualTo(expected);
   }
 }

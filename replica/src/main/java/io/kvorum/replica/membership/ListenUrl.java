@@ -138,7 +138,7 @@ public record ListenUrl(Scheme scheme, String host, int port, String value)
   }
 
   /// Returns whether `host` is `localhost` or a loopback address.
-  public static boolean isLoopback(String host) {
+  private static boolean isLoopback(String host) {
     return host.matches("(?i)localhost|127(\\.[0-9]+){3}|::1");
   }
 

@@ -166,7 +166,7 @@ record HttpProtocolNegotiator(
         return;
       }
       ConnectionAccount account = ConnectionAdmitter.getAccount(context.channel());
-      defaultContext.handler().onHttp2Preface(account.activity().host());
+      defaultContext.handler().onHttp2Preface();
       if (!defaultContext.handler().acceptsHttp2()) {
         in.skipBytes(in.readableBytes());
         LingeringCloseHandler.closeNow(context.channel());

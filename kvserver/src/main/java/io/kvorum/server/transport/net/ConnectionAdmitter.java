@@ -35,7 +35,7 @@ public final class ConnectionAdmitter {
   private static final AttributeKey<ConnectionAccount> ACCOUNT = AttributeKey.valueOf("account");
 
   /// The clients of a Unix socket have no address of their own.
-  public static final String UNIX_ADDRESS = "unix";
+  private static final String UNIX_ADDRESS = "unix";
 
   private final MemoryLedger ledger;
   private final Duration prefaceTimeout;

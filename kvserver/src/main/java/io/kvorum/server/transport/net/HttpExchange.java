@@ -59,9 +59,9 @@ public final class HttpExchange {
       return true;
     }
 
-    /// Called when a client at the address `host` begins to speak HTTP/2, before [#acceptsHttp2]
-    /// decides about its connection.
-    default void onHttp2Preface(String host) {}
+    /// Called when a client begins to speak HTTP/2, before [#acceptsHttp2] decides about its
+    /// connection.
+    default void onHttp2Preface() {}
   }
 
   /// State shared by all exchanges on a listener.

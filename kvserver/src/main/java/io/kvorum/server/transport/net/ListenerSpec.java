@@ -20,7 +20,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
 /// A listen URL and the services exposed on it.
@@ -65,12 +64,12 @@ public record ListenerSpec(ListenUrl url, GrpcServices grpc, HttpExchange.Handle
   /// gRPC and HTTP, unless separate HTTP URLs are configured.
   ///
   /// @param acceptsGrpc whether the client URLs currently accept HTTP/2 connections
-  /// @param onGrpcClient receives the address of each client that opens one
+  /// @param onGrpcClient runs for each client that opens one
   public static List<ListenerSpec> of(
       MemberConfig.Listeners listeners,
       GrpcServices grpc,
       BooleanSupplier acceptsGrpc,
-      Consumer<String> onGrpcClient,
+      Runnable onGrpcClient,
       HttpExchange.Handler http,
       HttpExchange.Handler metrics) {
     List<ListenerSpec> specs = new ArrayList<>();
@@ -91,8 +90,8 @@ public record ListenerSpec(ListenUrl url, GrpcServices grpc, HttpExchange.Handle
           }
 
           @Override
-          public void onHttp2Preface(String host) {
-            onGrpcClient.accept(host);
+          public void onHttp2Preface() {
+            onGrpcClient.run();
           }
         };
     listeners.clientUrls().forEach(url -> specs.add(new ListenerSpec(url, grpc, clientUrlHandler)));
