@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -32,6 +33,13 @@ final class CliComparison implements AutoCloseable {
 
   /// etcdctl knows this field from 3.8 on.
   static final Pattern LEADER_ID = Pattern.compile(",\"leader_id\":(\\d+|\"\\p{XDigit}+\")");
+
+  private static final String VARINT = "[\\x80-\\xff]*[\\x00-\\x7f]";
+
+  /// A response header in protobuf output. The groups are its tag and length, unless it is printed
+  /// alone, and its fields before `leader_id`.
+  private static final Pattern BINARY_HEADER =
+      Pattern.compile("(?s)(\n.)?(\\x08V\\x10V(?:\\x18V)?\\x20V)\\x28V".replace("V", VARINT));
 
   /// The random suffix of a lock key.
   private static final Pattern LOCK_KEY = Pattern.compile("(?<=/)[0-9a-f]{12,16}\\b");
@@ -151,6 +159,7 @@ final class CliComparison implements AutoCloseable {
     private String maskIds(String text) {
       String same = LOG_LINE.matcher(text).replaceAll("");
       same = LEADER_ID.matcher(same).replaceAll("");
+      same = BINARY_HEADER.matcher(same).replaceAll(Target::withoutLeaderId);
       for (Map.Entry<String, Long> id : ids.entrySet()) {
         // Short lease IDs are padded with zeros, short member IDs with spaces.
         same =
@@ -164,6 +173,12 @@ final class CliComparison implements AutoCloseable {
       same = SECONDS_LEFT.matcher(same).replaceAll("{seconds}");
       same = MEMBERS.matcher(same).replaceAll(members -> sorted(members.group()));
       return same.contains(TABLE_BORDER) && same.contains("{time}") ? normalizeWidths(same) : same;
+    }
+
+    private static String withoutLeaderId(MatchResult header) {
+      String fields = header.group(2);
+      String prefix = header.group(1) == null ? "" : "\n" + Character.toString(fields.length());
+      return Matcher.quoteReplacement(prefix + fields);
     }
 
     private static String sorted(String args) {
