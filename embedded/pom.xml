@@ -356,6 +356,16 @@
           <optional>true</optional>
         </dependency>
         <dependency>
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-backup</artifactId>
+          <optional>true</optional>
+        </dependency>
+        <dependency>
+          <groupId>io.kvorum</groupId>
+          <artifactId>kvorum-client-core</artifactId>
+          <optional>true</optional>
+        </dependency>
+        <dependency>
           <groupId>com.google.protobuf</groupId>
           <artifactId>protobuf-java</artifactId>
           <optional>true</optional>

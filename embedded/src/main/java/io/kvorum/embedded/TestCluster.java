@@ -59,8 +59,8 @@ public interface TestCluster extends AutoCloseable {
   /// Waits up to 30 seconds until a member in this JVM is the leader and a quorum follows it.
   TestMember awaitLeader();
 
-  /// Returns the PEM file that clients must trust as their CA. It contains the members' self-signed
-  /// certificate, which is valid for `localhost`, `127.0.0.1`, and the host of the endpoints.
+  /// Returns the PEM file of the CA that clients must trust. The members' certificate is valid for
+  /// `localhost`, `127.0.0.1`, and the host of the endpoints.
   ///
   /// @throws IllegalStateException unless the cluster was started with [Builder#tls()]
   Path caCertificate();
@@ -69,6 +69,37 @@ public interface TestCluster extends AutoCloseable {
   ///
   /// @throws IllegalStateException unless the cluster was started with [Builder#tls()]
   SSLContext sslContext();
+
+  /// Returns a certificate from the cluster's CA. With [Builder#clientCertificates], it also
+  /// authenticates the user `commonName`. The same name always has the same files.
+  ///
+  /// @throws IllegalStateException unless the cluster was started with [Builder#tls()]
+  TestCertificate clientCertificate(String commonName);
+
+  /// Fault: replaces the CA at once. Overwrites the [#caCertificate()] and every [client
+  /// certificate][#clientCertificate], and restarts the running members one at a time. A client is
+  /// cut off until it has reloaded its files. [#reset] does not undo this.
+  ///
+  /// @throws IllegalStateException unless the cluster was started with [Builder#tls()]
+  void rotateCa();
+
+  /// Adds a user without any permission. [#reset] deletes it.
+  ///
+  /// @throws IllegalArgumentException if the name is empty or taken, or the password is empty or
+  ///   has more than 72 bytes
+  /// @throws IllegalStateException if authentication is disabled
+  TestUser addUser(String name, String password);
+
+  /// Saves the keys, leases, and users, as `kvorum ctl snapshot save` does. The file is deleted
+  /// when the cluster is closed.
+  Path backup();
+
+  /// Fault: stops all members, restores them from a backup as `kvorum snapshot restore` does, and
+  /// returns once they are serving clients on the same ports. The revision jumps ahead, and the
+  /// history is compacted there.
+  ///
+  /// @throws EmbeddedException if the file is not a backup, in which case nothing has changed
+  void restore(Path backup);
 
   /// Prepares the cluster for the next test. Ends all faults, starts the stopped members, clears
   /// alarms, and deletes all keys, leases, and history. Authentication returns to its initial
@@ -120,6 +151,9 @@ public interface TestCluster extends AutoCloseable {
 
     /// Makes the cluster serve clients over TLS, with a generated [CA][#caCertificate()].
     Builder tls();
+
+    /// Like [#tls], but also requires a [certificate][#clientCertificate] of every client.
+    Builder clientCertificates();
 
     /// Makes [#start] enable authentication with the user `root`.
     Builder rootPassword(String password);

@@ -3,12 +3,15 @@ package io.kvorum.embedded.runtime;
 import static io.kvorum.replica.auth.AuthState.ROOT;
 
 import com.google.protobuf.ByteString;
+import io.kvorum.proto.auth.Permission;
 import io.kvorum.proto.auth.Role;
 import io.kvorum.proto.auth.User;
 import io.kvorum.proto.etcd.AuthDisableRequest;
 import io.kvorum.proto.etcd.AuthEnableRequest;
 import io.kvorum.proto.etcd.AuthRoleAddRequest;
 import io.kvorum.proto.etcd.AuthRoleDeleteRequest;
+import io.kvorum.proto.etcd.AuthRoleGrantPermissionRequest;
+import io.kvorum.proto.etcd.AuthRoleRevokePermissionRequest;
 import io.kvorum.proto.etcd.AuthUserAddRequest;
 import io.kvorum.proto.etcd.AuthUserChangePasswordRequest;
 import io.kvorum.proto.etcd.AuthUserDeleteRequest;
@@ -85,6 +88,59 @@ final class AuthPlans {
       throw new IllegalStateException("authentication is disabled; see rootPassword()");
     }
     return toCommands(auth.users().stream().map(AuthPlans::rewritePassword).toList());
+  }
+
+  /// Adds a user with a role of the same name, unless they exist.
+  static List<LogCommand.Builder> addUser(
+      ServerAdmin server, String name, ByteString passwordHash) {
+    AuthState auth = server.store().auth(AuthState::of);
+    List<AuthChange.Builder> changes = new ArrayList<>();
+    if (auth.role(name).isEmpty()) {
+      changes.add(change().setRoleAdd(AuthRoleAddRequest.newBuilder().setName(name)));
+    }
+    if (auth.user(name).isEmpty()) {
+      changes.add(
+          change()
+              .setUserAdd(
+                  AuthUserAddRequest.newBuilder()
+                      .setName(name)
+                      .setHashedPassword(encode(passwordHash))));
+    }
+    changes.add(
+        change()
+            .setUserGrantRole(AuthUserGrantRoleRequest.newBuilder().setUser(name).setRole(name)));
+    return toCommands(changes);
+  }
+
+  static List<LogCommand.Builder> grant(ServerAdmin server, String name, Permission permission) {
+    var request = AuthRoleGrantPermissionRequest.newBuilder().setName(name).setPerm(permission);
+    return roleOf(server, name).getKeyPermissionList().contains(permission)
+        ? List.of()
+        : toCommands(List.of(change().setRoleGrantPermission(request)));
+  }
+
+  static List<LogCommand.Builder> revoke(ServerAdmin server, String name, Permission permission) {
+    var request =
+        AuthRoleRevokePermissionRequest.newBuilder()
+            .setRole(name)
+            .setKey(permission.getKey())
+            .setRangeEnd(permission.getRangeEnd());
+    return roleOf(server, name).getKeyPermissionList().contains(permission)
+        ? toCommands(List.of(change().setRoleRevokePermission(request)))
+        : List.of();
+  }
+
+  static List<LogCommand.Builder> changePassword(ServerAdmin server, String name, ByteString hash) {
+    User user = server.store().auth(AuthState::of).user(name).orElseThrow(() -> missing(name));
+    return toCommands(List.of(rewritePassword(user.toBuilder().setPassword(hash).build())));
+  }
+
+  private static Role roleOf(ServerAdmin server, String name) {
+    return server.store().auth(AuthState::of).role(name).orElseThrow(() -> missing(name));
+  }
+
+  private static IllegalStateException missing(String name) {
+    return new IllegalStateException("the user " + name + " no longer exists");
   }
 
   private static boolean isRootUnchanged(AuthState auth, ByteString passwordHash) {

@@ -3,8 +3,10 @@ package io.kvorum.embedded.runtime;
 import static java.util.Comparator.comparing;
 
 import io.kvorum.embedded.Fault;
+import io.kvorum.embedded.TestCertificate;
 import io.kvorum.embedded.TestCluster;
 import io.kvorum.embedded.TestMember;
+import io.kvorum.embedded.TestUser;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
@@ -16,7 +18,7 @@ import javax.net.ssl.SSLContext;
 final class EmbeddedCluster implements TestCluster {
   private final ClusterAdmin admin;
   private final TemporaryCluster temporary;
-  private final Optional<GeneratedCertificate> certificate;
+  private final Optional<TemporaryCa> ca;
   private final ClusterResources resources;
   private final List<TestMember> members;
 
@@ -26,11 +28,11 @@ final class EmbeddedCluster implements TestCluster {
   EmbeddedCluster(
       ClusterAdmin admin,
       TemporaryCluster temporary,
-      Optional<GeneratedCertificate> certificate,
+      Optional<TemporaryCa> ca,
       ClusterResources resources) {
     this.admin = admin;
     this.temporary = temporary;
-    this.certificate = certificate;
+    this.ca = ca;
     this.resources = resources;
     this.members =
         admin.members().stream()
@@ -80,18 +82,47 @@ final class EmbeddedCluster implements TestCluster {
 
   @Override
   public Path caCertificate() {
-    return certificate().certificate();
+    return ca().certificate();
   }
 
   @Override
   public SSLContext sslContext() {
-    return certificate().newClientContext();
+    return ca().newClientContext();
   }
 
-  private GeneratedCertificate certificate() {
+  @Override
+  public TestCertificate clientCertificate(String commonName) {
+    MemberSettings.checkArgument(!commonName.isEmpty(), "the common name must not be empty");
+    return ca().certificateFor(commonName);
+  }
+
+  @Override
+  public void rotateCa() {
+    exclusively(cluster -> {
+      ca().rotate();
+      cluster.restartRunning();
+    });
+  }
+
+  private TemporaryCa ca() {
     admin.checkOpen();
-    return certificate.orElseThrow(
+    return ca.orElseThrow(
         () -> new IllegalStateException("the cluster has no generated certificate; see tls()"));
+  }
+
+  @Override
+  public TestUser addUser(String name, String password) {
+    return EmbeddedUser.add(admin(), name, password);
+  }
+
+  @Override
+  public Path backup() {
+    return temporary().backup();
+  }
+
+  @Override
+  public void restore(Path backup) {
+    exclusively(cluster -> cluster.restore(backup));
   }
 
   @Override

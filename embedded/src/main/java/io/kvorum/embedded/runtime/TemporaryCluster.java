@@ -12,6 +12,7 @@ import io.kvorum.embedded.runtime.MemberSupervisor.Membership;
 import io.kvorum.embedded.runtime.fault.FaultInjector;
 import io.kvorum.server.ServerAdmin;
 import java.net.URI;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -22,12 +23,13 @@ import java.util.stream.Stream;
 /// The operations that rely on all members of a cluster being in this JVM and on their data being
 /// disposable.
 ///
-/// The caller must serialize [#restart] and [#reset] with everything else that starts or stops a
-/// member. The other methods are thread-safe.
+/// The caller must serialize [#restart], [#restore], and [#reset] with everything else that starts
+/// or stops a member. The other methods are thread-safe.
 final class TemporaryCluster {
   private final ClusterAdmin admin;
   private final List<MemberSupervisor> members;
   private final FaultInjector faults;
+  private final TemporaryBackups backups;
   private final Optional<ByteString> rootPasswordHash;
 
   /// The [FaultInjector] does not track these, because ending one requires a quorum.
@@ -37,7 +39,11 @@ final class TemporaryCluster {
   private boolean isBootstrapping;
 
   TemporaryCluster(
-      ClusterAdmin admin, FaultInjector faults, Optional<ByteString> rootPasswordHash) {
+      ClusterAdmin admin,
+      Path directory,
+      FaultInjector faults,
+      Optional<ByteString> rootPasswordHash) {
+    this.backups = new TemporaryBackups(admin, directory);
     this.admin = admin;
     this.members = admin.members();
     this.faults = faults;
@@ -97,6 +103,27 @@ final class TemporaryCluster {
       awaitServing(List.of(member));
     } else {
       member.runner().ifPresent(ServerRunner::reportStartFailure);
+    }
+  }
+
+  /// Restarts the running members, one at a time.
+  void restartRunning() {
+    select(MemberSupervisor::isRunning).forEach(this::restart);
+  }
+
+  /// See [TestCluster#backup].
+  Path backup() {
+    return backups.save();
+  }
+
+  /// See [TestCluster#restore].
+  void restore(Path backup) {
+    backups.restore(backup);
+    noSpaceFaults.clear();
+    members.forEach(MemberSupervisor::start);
+    // A restored cluster forms without its isolated members, if the others are a quorum.
+    if (isQuorum(MemberSupervisor::isReachable)) {
+      awaitServing(select(MemberSupervisor::isReachable));
     }
   }
 

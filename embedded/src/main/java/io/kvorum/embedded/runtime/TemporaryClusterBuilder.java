@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
 /// The runtime's entry point for a temporary cluster.
 public final class TemporaryClusterBuilder implements TestCluster.Builder {
   private static final int MAX_MEMBERS = 7;
-  private static final int BCRYPT_COST = 4;
+  static final int BCRYPT_COST = 4;
 
   /// The first election, an election after a crash, and a leader's shutdown each take a few
   /// heartbeats. The election timeout keeps its default, so a slow machine does not cause
@@ -37,6 +37,7 @@ public final class TemporaryClusterBuilder implements TestCluster.Builder {
   private final MemberSettings settings = new MemberSettings();
   private int size = 1;
   private boolean hasTls;
+  private boolean requiresCertificates;
 
   /// Called reflectively, across the class loader boundary.
   public TemporaryClusterBuilder() {}
@@ -54,6 +55,12 @@ public final class TemporaryClusterBuilder implements TestCluster.Builder {
   public TestCluster.Builder tls() {
     hasTls = true;
     return this;
+  }
+
+  @Override
+  public TestCluster.Builder clientCertificates() {
+    requiresCertificates = true;
+    return tls();
   }
 
   @Override
@@ -107,11 +114,11 @@ public final class TemporaryClusterBuilder implements TestCluster.Builder {
               launcher.reserve(clientUrl, Optional.empty()),
               launcher.reserve(URI.create("http://127.0.0.1:0"), Optional.empty())));
     }
-    Optional<GeneratedCertificate> certificate =
+    Optional<TemporaryCa> ca =
         hasTls
-            ? Optional.of(GeneratedCertificate.generate(directory, specs.getFirst().clientUrl()))
+            ? Optional.of(new TemporaryCa(directory, specs.getFirst().clientUrl()))
             : Optional.empty();
-    Map<String, String> flags = flags(specs, certificate);
+    Map<String, String> flags = flags(specs, ca);
     Optional<ByteString> rootPasswordHash = launcher.hashRootPassword(BCRYPT_COST);
     FaultInjector faults = new FaultInjector();
 
@@ -121,12 +128,11 @@ public final class TemporaryClusterBuilder implements TestCluster.Builder {
                 .map(spec -> launcher.newMember(spec, flags, Optional.of(faults.newMember())))
                 .toList());
     rootPasswordHash.ifPresent(admin::enableAuth);
-    TemporaryCluster temporary = new TemporaryCluster(admin, faults, rootPasswordHash);
-    return new EmbeddedCluster(admin, temporary, certificate, launcher.resources());
+    TemporaryCluster temporary = new TemporaryCluster(admin, directory, faults, rootPasswordHash);
+    return new EmbeddedCluster(admin, temporary, ca, launcher.resources());
   }
 
-  private static Map<String, String> flags(
-      List<MemberSpec> specs, Optional<GeneratedCertificate> certificate) {
+  private Map<String, String> flags(List<MemberSpec> specs, Optional<TemporaryCa> ca) {
     Map<String, String> flags = new TreeMap<>();
     flags.put(
         "initial-cluster",
@@ -139,9 +145,13 @@ public final class TemporaryClusterBuilder implements TestCluster.Builder {
     for (String budget : List.of("storage", "read", "network")) {
       flags.put("kvorum-" + budget + "-memory-bytes", String.valueOf(BUDGET_BYTES));
     }
-    certificate.ifPresent(files -> {
-      flags.put("cert-file", files.certificate().toString());
-      flags.put("key-file", files.key().toString());
+    ca.ifPresent(issuer -> {
+      flags.put("cert-file", issuer.memberCertificate().certificate().toString());
+      flags.put("key-file", issuer.memberCertificate().privateKey().toString());
+      if (requiresCertificates) {
+        flags.put("trusted-ca-file", issuer.certificate().toString());
+        flags.put("client-cert-auth", "true");
+      }
     });
     return flags;
   }

@@ -25,9 +25,9 @@ import org.junit.jupiter.api.parallel.Resources;
 /// }
 /// ```
 ///
-/// Classes with the same [#members], [#tls], and [#rootPassword] share one cluster, which runs
-/// until the end of the test run. It is [reset][TestCluster#reset] before and after each test, so
-/// write test data in `@BeforeEach` methods rather than in `@BeforeAll` methods. The extension
+/// Classes with the same [#members], TLS settings, and [#rootPassword] share one cluster, which
+/// runs until the end of the test run. It is [reset][TestCluster#reset] before and after each test,
+/// so write test data in `@BeforeEach` methods rather than in `@BeforeAll` methods. The extension
 /// closes the cluster, and a test that closes it fails. When a test fails, the members' recent logs
 /// are printed to standard error.
 ///
@@ -47,6 +47,9 @@ public @interface KvorumTest {
 
   /// Whether clients connect over TLS. They must trust [TestCluster#caCertificate()].
   boolean tls() default false;
+
+  /// Whether clients must present a [certificate][TestCluster#clientCertificate]. Implies [#tls].
+  boolean clientCertificates() default false;
 
   /// The password of the user `root`. If empty, authentication is disabled.
   String rootPassword() default "";

@@ -44,9 +44,14 @@ final class SharedClusters implements StoredResource {
     clusters.values().forEach(TestCluster::close);
   }
 
-  private record Settings(int members, boolean tls, String rootPassword) {
+  private record Settings(
+      int members, boolean tls, boolean clientCertificates, String rootPassword) {
     static Settings of(KvorumTest annotation) {
-      return new Settings(annotation.members(), annotation.tls(), annotation.rootPassword());
+      return new Settings(
+          annotation.members(),
+          annotation.tls(),
+          annotation.clientCertificates(),
+          annotation.rootPassword());
     }
 
     TestCluster.Builder builder() {
@@ -55,6 +60,9 @@ final class SharedClusters implements StoredResource {
         builder.members(members);
         if (tls) {
           builder.tls();
+        }
+        if (clientCertificates) {
+          builder.clientCertificates();
         }
         if (!rootPassword.isEmpty()) {
           builder.rootPassword(rootPassword);

@@ -126,12 +126,6 @@ public final class Tls implements AutoCloseable {
     }
   }
 
-  /// Writes a new self-signed certificate and its key to `files`.
-  public static void generateCertificate(TlsConfig.KeyPair files, TlsConfig.SelfSigned options)
-      throws IOException {
-    SelfSignedCertificate.generate(files, options);
-  }
-
   private static TlsCredentials loadCredentials(EndpointType endpointType, TlsConfig config)
       throws IOException {
     generateCertificate(config);
