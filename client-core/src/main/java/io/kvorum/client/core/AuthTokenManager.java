@@ -20,6 +20,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Supplies the auth token for calls, either one provided by the application or one obtained with a
@@ -50,7 +51,11 @@ final class AuthTokenManager {
     }
 
     /// A user name and password, which can be exchanged for a new token at any time.
-    record Password(AuthenticateRequest request) implements Identity {
+    record Password(String user, Supplier<String> password) implements Identity {
+      AuthenticateRequest request() {
+        return AuthenticateRequest.newBuilder().setName(user).setPassword(password.get()).build();
+      }
+
       @Override
       public String toString() {
         return "a password";
@@ -102,7 +107,7 @@ final class AuthTokenManager {
     @Override
     public void applyRequestMetadata(RequestInfo call, Executor executor, MetadataApplier applier) {
       if (started.compareAndSet(false, true)) {
-        fetchToken(call.getCallOptions().getOption(CHANNEL));
+        fetchToken(call.getCallOptions().getOption(CHANNEL), executor);
       }
       var unused =
           headers.whenComplete((token, failure) -> {
@@ -114,19 +119,30 @@ final class AuthTokenManager {
           });
     }
 
-    private void fetchToken(Channel channel) {
+    /// @param executor for work that can block
+    private void fetchToken(Channel channel, Executor executor) {
       if (identity instanceof Identity.Token token) {
         setToken(token.value());
       } else if (identity instanceof Identity.Password password) {
-        CallOptions options =
-            CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        // Detach from the triggering call, so that its cancellation does not propagate.
-        Context.ROOT.run(() ->
-            ClientCalls.asyncUnaryCall(
-                channel.newCall(AuthGrpc.getAuthenticateMethod(), options),
-                password.request(),
-                this));
+        executor.execute(() -> authenticate(channel, password));
       }
+    }
+
+    private void authenticate(Channel channel, Identity.Password password) {
+      AuthenticateRequest request;
+      try {
+        request = password.request();
+      } catch (Throwable e) { // whatever the application throws, the calls must not wait for ever
+        onError(
+            Status.UNAUTHENTICATED.withDescription("cannot get the password: " + e).asException());
+        return;
+      }
+      CallOptions options =
+          CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      // Detach from the triggering call, so that its cancellation does not propagate.
+      Context.ROOT.run(() ->
+          ClientCalls.asyncUnaryCall(
+              channel.newCall(AuthGrpc.getAuthenticateMethod(), options), request, this));
     }
 
     private void setToken(String token) {

@@ -152,7 +152,7 @@ public final class CallExecutor {
           method.equals(MaintenanceGrpc.getSnapshotMethod())
               ? connection.backupChannel()
               : channel(connection, kind);
-      ClientCall<ReqT, R> attempt = channel.newCall(method, options);
+      ClientCall<ReqT, R> attempt = call.withMetadata(channel).newCall(method, options);
       ClientCalls.asyncServerStreamingCall(
           attempt,
           request,
@@ -224,7 +224,8 @@ public final class CallExecutor {
       savesTimeForRetry = isRead() && !hasTimedOut && pool.hasAlternativeTo(connection);
       long timeoutNanos = savesTimeForRetry ? call.remainingNanos() / 2 : call.remainingNanos();
       CallOptions options = options(connection, timeoutNanos).withStreamTracerFactory(tracer);
-      ClientCall<ReqT, R> attempt = channel(connection, kind).newCall(method, options);
+      ClientCall<ReqT, R> attempt =
+          call.withMetadata(channel(connection, kind)).newCall(method, options);
       connection.outstandingCalls().incrementAndGet();
       ClientCalls.asyncUnaryCall(
           attempt,

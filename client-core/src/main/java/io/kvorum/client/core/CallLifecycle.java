@@ -1,8 +1,12 @@
 package io.kvorum.client.core;
 
+import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.ClientInterceptors;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.grpc.stub.MetadataUtils;
 import io.kvorum.client.core.RpcException.Outcome;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
@@ -25,6 +29,8 @@ final class CallLifecycle<R> {
   private final RpcFuture<R> result = new RpcFuture<>(this::abandon);
   private final AtomicBoolean ended = new AtomicBoolean();
   private final AtomicReference<@Nullable Attempt> latestAttempt = new AtomicReference<>();
+  private final CallObserver observer;
+  private @Nullable Metadata metadata; // null if there is none; set only by the constructor
   private volatile boolean isAbandoned;
 
   private record Attempt(int number, ClientCall<?, ?> rpc) {}
@@ -33,6 +39,31 @@ final class CallLifecycle<R> {
     this.clientContext = clientContext;
     this.method = method;
     this.timeoutNanos = TimeUnit.NANOSECONDS.convert(timeout);
+    this.observer = startObserving();
+  }
+
+  private CallObserver startObserving() {
+    try {
+      return clientContext.callObserver().onStart(method.getFullMethodName(), this::addHeader);
+    } catch (RuntimeException e) {
+      log.log(Level.WARNING, "the call listener threw an exception", e);
+      return clientContext.callObserver();
+    }
+  }
+
+  private void addHeader(String name, String value) {
+    if (metadata == null) {
+      metadata = new Metadata();
+    }
+    metadata.put(Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER), value);
+  }
+
+  /// Returns a channel that sends the headers that the observer has added.
+  Channel withMetadata(Channel channel) {
+    return metadata == null
+        ? channel
+        : ClientInterceptors.intercept(
+            channel, MetadataUtils.newAttachHeadersInterceptor(metadata));
   }
 
   CompletableFuture<R> result() {
@@ -96,7 +127,7 @@ final class CallLifecycle<R> {
   private void report(Optional<RpcException> failure) {
     Duration latency = Duration.ofNanos(System.nanoTime() - startNanos);
     try {
-      clientContext.callObserver().onCall(method.getFullMethodName(), latency, failure);
+      observer.onCall(method.getFullMethodName(), latency, failure);
     } catch (Throwable e) { // whatever it throws, the future must still complete
       log.log(Level.WARNING, "the call listener threw an exception", e);
     }

@@ -2,6 +2,7 @@ package io.kvorum.client.core;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /// Observes the calls of a client, except for its streams of watches and keep-alives. It runs on
 /// the I/O threads, so it must not block.
@@ -12,4 +13,11 @@ public interface CallObserver {
   /// @param method the full name of the gRPC method
   /// @param failure empty if the call succeeded; has the code `CANCELLED` if it was abandoned
   void onCall(String method, Duration latency, Optional<RpcException> failure);
+
+  /// Called on the thread that starts a call. Returns the observer for the end of that call.
+  ///
+  /// @param metadata adds a header to each attempt of the call
+  default CallObserver onStart(String method, BiConsumer<String, String> metadata) {
+    return this;
+  }
 }

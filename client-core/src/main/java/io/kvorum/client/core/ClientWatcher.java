@@ -1,6 +1,7 @@
 package io.kvorum.client.core;
 
 import io.grpc.Status;
+import io.grpc.SynchronizationContext.ScheduledHandle;
 import io.kvorum.client.core.RpcException.Outcome;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.WatchCreateRequest;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Undelivered events are limited to [#MAX_BUFFER_BYTES] plus one response. At the limit, the
 /// watcher is paused: it is canceled on the server, then recreated after the last buffered revision
-/// once the buffer drains. Other watches on the stream are unaffected.
+/// once the buffer drains. Other watches on the stream are unaffected. A watcher that is [denied
+/// access][#reject] can be paused in the same way, for a backoff.
 public final class ClientWatcher implements AutoCloseable {
   /// Large enough for two responses at the server's fragmentation threshold.
   static final int MAX_BUFFER_BYTES = 4 << 20;
@@ -52,6 +54,9 @@ public final class ClientWatcher implements AutoCloseable {
   private long bufferedBytes;
   private boolean delivering;
   private boolean paused;
+  private boolean wasCreated;
+  private int denials; // since the watch was last created
+  private @Nullable ScheduledHandle backoff; // null unless it is waiting to retry after a denial
 
   /// A progress notification that events might still overtake; see [#onUnorderedProgress].
   private @Nullable Progress unconfirmedProgress;
@@ -91,6 +96,7 @@ public final class ClientWatcher implements AutoCloseable {
   }
 
   private void stop() {
+    cancelBackoff();
     watch.unregister(this);
     watch.dispatch(() -> created.cancel(false));
   }
@@ -104,11 +110,13 @@ public final class ClientWatcher implements AutoCloseable {
   }
 
   boolean isPaused() {
-    return paused;
+    return paused || backoff != null;
   }
 
   void created(long newId, long revision) {
     id = newId;
+    wasCreated = true;
+    denials = 0;
     unconfirmedProgress = null;
     if (nextRevision == 0) {
       nextRevision = revision + 1;
@@ -188,11 +196,44 @@ public final class ClientWatcher implements AutoCloseable {
     }
   }
 
+  /// Handles a watch that the server has rejected or canceled.
+  void reject(RpcException reason) {
+    if (!wasCreated || !reason.isAccessDenied() || !watch.retriesDenials()) {
+      fail(reason);
+    } else if (backoff == null && !closed) {
+      if (++denials == 1) {
+        String key = spec.request().getKey().toStringUtf8();
+        log.log(Level.WARNING, "cannot watch " + key + "; retrying: " + reason.getMessage());
+      }
+      watch.pause(this);
+      backoff = watch.afterBackoff(denials, this::onBackoffEnded);
+      onDisconnect(reason);
+    }
+  }
+
+  private void onBackoffEnded() {
+    backoff = null;
+    resumeUnlessPaused();
+  }
+
+  private void cancelBackoff() {
+    if (backoff != null) {
+      backoff.cancel();
+    }
+  }
+
+  private void resumeUnlessPaused() {
+    if (!isPaused() && !closed) {
+      watch.resume(this);
+    }
+  }
+
   /// Fails the watch. The listener receives the buffered events, then the error.
   void fail(RpcException reason) {
     if (closed) {
       return;
     }
+    cancelBackoff();
     watch.unregister(this);
     watch.dispatch(() -> created.completeExceptionally(reason));
     paused = true;
@@ -258,7 +299,7 @@ public final class ClientWatcher implements AutoCloseable {
     bufferedBytes -= batch.stream().mapToLong(Delivery::bytes).sum();
     if (pending.isEmpty() && paused && !closed) {
       paused = false;
-      watch.create(this);
+      resumeUnlessPaused();
     }
     deliver();
   }

@@ -31,6 +31,8 @@ public final class KeepAlive implements AutoCloseable {
   private long sentNanos;
   private boolean awaitingResponse;
   private @Nullable ScheduledHandle timer;
+  private boolean hasLostStream;
+  private volatile Runnable reconnectListener = () -> {};
 
   /// @param startNanos a time at or before the start of the lease's TTL
   KeepAlive(LeaseRenewer renewer, long id, Duration ttl, long startNanos) {
@@ -48,6 +50,11 @@ public final class KeepAlive implements AutoCloseable {
   /// this handle is closed first.
   public CompletableFuture<RpcException> lost() {
     return lost.copy();
+  }
+
+  /// Sets what runs whenever the lease is first renewed on a new stream, after one has failed.
+  public void onReconnect(Runnable listener) {
+    reconnectListener = listener;
   }
 
   /// The number of successful renewals through this handle.
@@ -81,6 +88,11 @@ public final class KeepAlive implements AutoCloseable {
     scheduleTimer(nowNanos + ttlNanos / 3, nowNanos);
   }
 
+  void onStreamFailure(long nowNanos) {
+    hasLostStream = true;
+    onDisconnect(nowNanos);
+  }
+
   void onDisconnect(long nowNanos) {
     awaitingResponse = false;
     scheduleTimer(deadlineNanos, nowNanos);
@@ -96,6 +108,10 @@ public final class KeepAlive implements AutoCloseable {
     deadlineNanos = sentNanos + safeTtlNanos();
     renewals.incrementAndGet();
     scheduleTimer(sentNanos + ttlNanos / 3, nowNanos);
+    if (hasLostStream) {
+      hasLostStream = false;
+      renewer.dispatch(reconnectListener);
+    }
   }
 
   void stop() {

@@ -115,7 +115,7 @@ final class LeaseRenewer {
     @Override
     public void onDisconnect(RpcException cause) {
       long nowNanos = System.nanoTime();
-      keepAlives.values().forEach(keepAlive -> keepAlive.onDisconnect(nowNanos));
+      keepAlives.values().forEach(keepAlive -> keepAlive.onStreamFailure(nowNanos));
     }
 
     @Override

@@ -19,6 +19,7 @@ import java.security.KeyStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -27,6 +28,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +44,7 @@ public final class RpcClient implements AutoCloseable {
   private final Executor executor;
   private final EndpointPool endpointPool;
   private final CallExecutor callExecutor;
-  private final Optional<AuthenticateRequest> password;
+  private final Optional<AuthTokenManager.Identity.Password> password;
   private final KvClient kv;
   private final WatchClient watch;
   private final LeaseRenewer renewer;
@@ -71,10 +73,14 @@ public final class RpcClient implements AutoCloseable {
     callExecutor = new CallExecutor(clientContext, builder.callTimeout);
     password =
         builder.identity instanceof AuthTokenManager.Identity.Password user
-            ? Optional.of(user.request())
+            ? Optional.of(user)
             : Optional.empty();
     kv = new KvClient(callExecutor);
-    watch = new WatchClient(clientContext, ClientContext.newSyncContext(), builder.tracksProgress);
+    watch =
+        new WatchClient(
+            clientContext,
+            ClientContext.newSyncContext(),
+            new WatchClient.Options(builder.tracksProgress, builder.retriesDeniedWatches));
     renewer = new LeaseRenewer(clientContext, ClientContext.newSyncContext());
     lease = new LeaseClient(callExecutor, renewer);
     auth = new AuthClient(callExecutor);
@@ -173,7 +179,7 @@ public final class RpcClient implements AutoCloseable {
 
   /// The user name and password, if the client has them.
   public Optional<AuthenticateRequest> password() {
-    return password;
+    return password.map(AuthTokenManager.Identity.Password::request);
   }
 
   /// The executor that runs future callbacks and listeners; see [Builder#executor].
@@ -284,6 +290,7 @@ public final class RpcClient implements AutoCloseable {
     private boolean balancesLoad;
     private boolean discoversMembers;
     private boolean tracksProgress;
+    private boolean retriesDeniedWatches;
     private CallObserver callObserver = (method, latency, failure) -> {};
 
     private Builder(List<String> endpoints) {
@@ -326,6 +333,13 @@ public final class RpcClient implements AutoCloseable {
     /// revision has advanced.
     public Builder trackWatchProgress() {
       tracksProgress = true;
+      return this;
+    }
+
+    /// Makes a watch that has been created survive a revoked permission or a changed password. It
+    /// reports a [disconnect][WatchObserver#onDisconnect], and resumes once it has access again.
+    public Builder retryDeniedWatches() {
+      retriesDeniedWatches = true;
       return this;
     }
 
@@ -431,9 +445,15 @@ public final class RpcClient implements AutoCloseable {
     ///
     /// All endpoints must use `https` to protect the password.
     public Builder credentials(String name, String password) {
+      Objects.requireNonNull(password, "password");
+      return credentials(name, () -> password);
+    }
+
+    /// Like [#credentials(String, String)], but asks for the password before each authentication.
+    /// The supplier may block.
+    public Builder credentials(String name, Supplier<String> password) {
       identity =
-          new AuthTokenManager.Identity.Password(
-              AuthenticateRequest.newBuilder().setName(name).setPassword(password).build());
+          new AuthTokenManager.Identity.Password(Objects.requireNonNull(name, "name"), password);
       return this;
     }
 

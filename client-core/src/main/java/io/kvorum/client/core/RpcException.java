@@ -51,4 +51,11 @@ public class RpcException extends RuntimeException {
   public Status.Code code() {
     return code;
   }
+
+  /// Whether the cluster has rejected the client's credentials, or found a permission missing.
+  public boolean isAccessDenied() {
+    return code == Status.Code.PERMISSION_DENIED
+        || code == Status.Code.UNAUTHENTICATED
+        || StatusClassifier.needsReauthentication(code.toStatus().withDescription(getMessage()));
+  }
 }

@@ -2,6 +2,7 @@ package io.kvorum.client.core;
 
 import io.grpc.Status;
 import io.grpc.SynchronizationContext;
+import io.grpc.SynchronizationContext.ScheduledHandle;
 import io.kvorum.client.core.RpcException.Outcome;
 import io.kvorum.proto.etcd.ResponseHeader;
 import io.kvorum.proto.etcd.WatchCancelRequest;
@@ -18,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 
 /// Watches keys. All watches share one stream. If the stream fails, each watch resumes after the
 /// last revision it received, so listeners see no gaps or duplicates.
@@ -29,6 +32,7 @@ public final class WatchClient {
 
   private final ClientContext clientContext;
   private final boolean tracksProgress;
+  private final boolean retriesDenials;
   private final SynchronizationContext syncContext;
   private final ReconnectingStream<WatchRequest, WatchResponse> stream;
 
@@ -48,9 +52,12 @@ public final class WatchClient {
   private boolean isProgressUnordered;
 
   /// @param tracksProgress whether the client calls [#requestProgress] periodically
-  WatchClient(
-      ClientContext clientContext, SynchronizationContext syncContext, boolean tracksProgress) {
-    this.tracksProgress = tracksProgress;
+  /// @param retriesDenials see [RpcClient.Builder#retryDeniedWatches]
+  record Options(boolean tracksProgress, boolean retriesDenials) {}
+
+  WatchClient(ClientContext clientContext, SynchronizationContext syncContext, Options options) {
+    this.tracksProgress = options.tracksProgress();
+    this.retriesDenials = options.retriesDenials();
     this.clientContext = clientContext;
     this.syncContext = syncContext;
     this.stream =
@@ -75,11 +82,7 @@ public final class WatchClient {
         return;
       }
       watchers.add(watcher);
-      if (stream.isOpen()) {
-        create(watcher);
-      } else {
-        stream.open();
-      }
+      resume(watcher);
     });
     return watcher;
   }
@@ -112,8 +115,28 @@ public final class WatchClient {
     syncContext.execute(task);
   }
 
+  boolean retriesDenials() {
+    return retriesDenials;
+  }
+
+  /// Runs a task that accesses watcher state, after the backoff for that many failures.
+  ScheduledHandle afterBackoff(int failures, Runnable task) {
+    long delayNanos =
+        clientContext.retryPolicy().delayNanos(failures, 1, ThreadLocalRandom.current());
+    return syncContext.schedule(task, delayNanos, TimeUnit.NANOSECONDS, clientContext.scheduler());
+  }
+
+  /// Starts the watcher on the server, as soon as there is a stream.
+  void resume(ClientWatcher watcher) {
+    if (stream.isOpen()) {
+      create(watcher);
+    } else {
+      stream.open();
+    }
+  }
+
   /// Sends a create request for the watcher, starting at its next revision.
-  void create(ClientWatcher watcher) {
+  private void create(ClientWatcher watcher) {
     if (stream.isOpen()) {
       pendingCreates.add(watcher);
       stream.send(WatchRequest.newBuilder().setCreateRequest(watcher.createRequest()).build());
@@ -233,7 +256,7 @@ public final class WatchClient {
     private void onFatalError(ClientWatcher watcher, WatchResponse response) {
       Status reason = StatusClassifier.fromCancelReason(response.getCancelReason());
       if (!stream.abandonIfStaleToken(reason)) {
-        watcher.fail(new RpcException(Outcome.NOT_APPLIED, reason));
+        watcher.reject(new RpcException(Outcome.NOT_APPLIED, reason));
       }
     }
 
@@ -246,7 +269,7 @@ public final class WatchClient {
     @Override
     public void onFatalError(RpcException reason) {
       resetStreamState();
-      new ArrayList<>(watchers).forEach(watcher -> watcher.fail(reason));
+      new ArrayList<>(watchers).forEach(watcher -> watcher.reject(reason));
     }
   }
 }

@@ -12,6 +12,7 @@ import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -20,6 +21,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -188,6 +190,29 @@ class CallExecutorIT {
     assertThat(first.received).hasSize(1);
     assertThat(second.received).hasSize(2);
     assertThat(first.hasLeader).containsExactly("true");
+  }
+
+  @Test
+  void observerAddsAHeader_callFailsOver_eachAttemptSendsItOnce() throws Exception {
+    first.failures.add(NO_LEADER);
+    CallObserver tracer =
+        new CallObserver() {
+          @Override
+          public CallObserver onStart(String method, BiConsumer<String, String> metadata) {
+            metadata.accept("traceparent", "span of " + method);
+            return this;
+          }
+
+          @Override
+          public void onCall(String method, Duration latency, Optional<RpcException> failure) {}
+        };
+    try (RpcClient client =
+        RpcClient.builder(first.endpoint(), second.endpoint()).callObserver(tracer).build()) {
+      awaitSuccess(client.kv().put("k", "v"));
+    }
+
+    assertThat(first.traceParents).containsExactly("span of etcdserverpb.KV/Put");
+    assertThat(second.traceParents).containsExactly("span of etcdserverpb.KV/Put");
   }
 
   @Test

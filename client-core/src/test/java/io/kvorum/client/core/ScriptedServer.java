@@ -38,6 +38,7 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.security.cert.Certificate;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -62,6 +63,8 @@ final class ScriptedServer implements AutoCloseable {
 
   /// The `hasleader` header of each call, or "none".
   final List<String> hasLeader = new CopyOnWriteArrayList<>();
+
+  final List<String> traceParents = new CopyOnWriteArrayList<>();
 
   /// The client certificate of each TLS call that presented one.
   final List<Certificate> clientCertificates = new CopyOnWriteArrayList<>();
@@ -194,6 +197,9 @@ final class ScriptedServer implements AutoCloseable {
         ServerCall<ReqT, R> call, Metadata headers, ServerCallHandler<ReqT, R> next) {
       String value = headers.get(Metadata.Key.of("hasleader", Metadata.ASCII_STRING_MARSHALLER));
       hasLeader.add(value == null ? "none" : value);
+      Optional.ofNullable(
+              headers.get(Metadata.Key.of("traceparent", Metadata.ASCII_STRING_MARSHALLER)))
+          .ifPresent(traceParents::add);
       SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
       if (session != null) {
         clientCertificates.addAll(certificatesOf(session));

@@ -124,6 +124,9 @@ public final class DurablePermit implements PermitHandle {
 
           @Override
           public void onLost(Throwable reason) {
+            if (sequencer.retryIfDenied(reason, () -> track(holder))) {
+              return;
+            }
             onUntracked.accept(DurablePermit.this);
             // Any other failure, such as closing the client, leaves the key in place.
             if (reason instanceof LockLostException keyDeleted && !released) {
@@ -153,18 +156,23 @@ public final class DurablePermit implements PermitHandle {
     return lost.copy();
   }
 
-  /// The future fails if the cluster rejects the request or the client is closed.
+  /// The future fails if the cluster rejects the request or the client is closed. A request that is
+  /// denied access is still retried.
   @Override
   public CompletableFuture<Void> release() {
     released = true;
     onUntracked.accept(this);
-    store
-        .serialExecutor()
-        .execute(() ->
-            sequencer.submit(
-                ignored -> store.txn(key.deleteTxn()),
-                response -> deleted.complete(null),
-                deleted::completeExceptionally));
+    store.serialExecutor().execute(this::deleteKey);
     return deleted.copy();
+  }
+
+  private void deleteKey() {
+    sequencer.submit(
+        ignored -> store.txn(key.deleteTxn()),
+        response -> deleted.complete(null),
+        error -> {
+          var unused = sequencer.retryIfDenied(error, this::deleteKey);
+          deleted.completeExceptionally(error);
+        });
   }
 }

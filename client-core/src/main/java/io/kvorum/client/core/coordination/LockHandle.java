@@ -3,6 +3,7 @@ package io.kvorum.client.core.coordination;
 import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.client.core.Delete;
+import io.kvorum.client.core.Get;
 import io.kvorum.client.core.Guard;
 import io.kvorum.client.core.RequestRange;
 import io.kvorum.client.core.RpcException;
@@ -15,6 +16,7 @@ import io.kvorum.proto.etcd.TxnResponse;
 import io.kvorum.proto.mvcc.KeyValue;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -264,19 +266,51 @@ public final class LockHandle implements PermitHandle, AutoCloseable {
     }
   }
 
-  /// Spares a key that has become a [DurablePermit].
+  /// Deletes a key that the session has no other handle for.
+  void deleteStrayKey() {
+    released = true;
+    deleteKeyIf(
+        Guard.createRevision(RequestRange.key(key), CompareResult.EQUAL, 0)); // reads it first
+  }
+
   private void deleteKey() {
+    QueuedKey queuedKey = currentKey;
+    if (queuedKey == null || mayHavePendingEnqueue) {
+      deleteKeyIf();
+    } else {
+      deleteKeyIf(queuedKey.guard());
+    }
+  }
+
+  /// Spares a key that has become a [DurablePermit].
+  private void deleteKeyIf(Guard... incarnation) {
     RequestRange range = RequestRange.key(key);
     Guard isAttached = Guard.lease(range, CompareResult.EQUAL, session.lease());
-    QueuedKey queuedKey = currentKey;
-    Txn condition =
-        queuedKey == null || mayHavePendingEnqueue
-            ? Txn.when(isAttached)
-            : Txn.when(isAttached, queuedKey.guard());
+    Guard[] guards =
+        Stream.concat(Stream.of(isAttached), Stream.of(incarnation)).toArray(Guard[]::new);
+    Txn txn = Txn.when(guards).then(Delete.of(range)).otherwise(Get.of(range));
     sequencer.submit(
-        coordinationStore -> coordinationStore.txn(condition.then(Delete.of(range))),
-        response -> onKeyDeleted(response.getHeader()),
-        error -> notifyDequeued()); // the key might still exist, so it must not be reused
+        coordinationStore -> coordinationStore.txn(txn),
+        response ->
+            restoredKey(response)
+                .ifPresentOrElse(
+                    restored -> deleteKeyIf(restored.guard()),
+                    () -> onKeyDeleted(response.getHeader())),
+        error -> {
+          var unused = sequencer.retryIfDenied(error, () -> deleteKeyIf(incarnation));
+          notifyDequeued(); // the key might still exist, so it must not be reused
+        });
+  }
+
+  /// Returns an earlier incarnation of the key that a restore has brought back. Once this handle is
+  /// unregistered, another incarnation belongs to another handle.
+  private Optional<QueuedKey> restoredKey(TxnResponse deletion) {
+    return deletion.getSucceeded() || !session.isRegistered(this)
+        ? Optional.empty()
+        : QueuedKey.lastRange(deletion).getKvsList().stream()
+            .filter(stored -> stored.getLease() == session.lease())
+            .findFirst()
+            .map(stored -> QueuedKey.of(contender.name(), stored));
   }
 
   private void onKeyDeleted(ResponseHeader header) {

@@ -1,5 +1,6 @@
 package io.kvorum.client.core.coordination;
 
+import io.kvorum.client.core.RpcException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -12,6 +13,9 @@ import java.util.function.Function;
 /// the [CoordinationStore].
 public final class RequestSequencer {
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+
+  /// Access returns when a person acts, and each attempt can cost the server a password hash.
+  private static final Duration DENIED_RETRY_DELAY = Duration.ofSeconds(1);
 
   private final CoordinationStore coordinationStore;
   private Future<?> current = CompletableFuture.completedFuture(null);
@@ -60,6 +64,19 @@ public final class RequestSequencer {
                 onFailure.accept(failure);
               }
             }));
+  }
+
+  /// If a request was denied access, runs `retry` later, unless another request supersedes it. This
+  /// is for work that no caller waits for (decision 38).
+  ///
+  /// @return whether it was denied access
+  boolean retryIfDenied(Throwable failure, Runnable retry) {
+    boolean isDenied = failure instanceof RpcException e && e.isAccessDenied();
+    if (isDenied) {
+      coordinationStore.schedule(
+          retry, DENIED_RETRY_DELAY, currentGenerationExecutor(coordinationStore.serialExecutor()));
+    }
+    return isDenied;
   }
 
   /// Returns an executor that drops its tasks once the current request is superseded.

@@ -35,6 +35,7 @@ public final class Session implements AutoCloseable {
   private final CoordinationStore coordinationStore;
   private final Map<ByteString, LockHandle> handles = new ConcurrentHashMap<>();
   private final AtomicLong keySuffix = new AtomicLong();
+  private final RequestSequencer strayKeys;
   private volatile boolean isTerminated;
 
   /// Creates a session that takes ownership of a lease.
@@ -42,6 +43,8 @@ public final class Session implements AutoCloseable {
     this.client = client;
     this.keepAlive = keepAlive;
     this.coordinationStore = new RemoteCoordinationStore(client);
+    this.strayKeys = new RequestSequencer(coordinationStore);
+    keepAlive.onReconnect(() -> coordinationStore.serialExecutor().execute(this::findStrayKeys));
     var unused = keepAlive.lost().thenAccept(this::onLeaseLost);
   }
 
@@ -123,6 +126,31 @@ public final class Session implements AutoCloseable {
     return handle;
   }
 
+  /// A restore can bring back the key of a lock that this session has since released. It would
+  /// block that lock for as long as the session lasts (decision 38).
+  private void findStrayKeys() {
+    strayKeys.submit(
+        store -> client.lease().timeToLiveWithKeys(lease()),
+        response -> response.getKeysList().forEach(this::deleteIfStray),
+        error -> {
+          var unused = strayKeys.retryIfDenied(error, this::findStrayKeys);
+        });
+  }
+
+  /// The new handle reserves the key, so that no contender takes it meanwhile.
+  private void deleteIfStray(ByteString key) {
+    if (key.toStringUtf8().matches("(?s).*/" + Long.toString(lease(), 16) + "(-[0-9]+)?")) {
+      LockHandle stray = new LockHandle(this, Contender.exclusive(key, ByteString.EMPTY), key);
+      if (handles.putIfAbsent(key, stray) == null) {
+        stray.deleteStrayKey();
+      }
+    }
+  }
+
+  boolean isRegistered(LockHandle handle) {
+    return handle.equals(handles.get(handle.key()));
+  }
+
   CoordinationStore store() {
     return coordinationStore;
   }
@@ -148,6 +176,7 @@ public final class Session implements AutoCloseable {
 
   private void terminate(LockLostException reason) {
     keepAlive.close(); // a late response must not renew an abandoned lease
+    strayKeys.stop();
     List.copyOf(handles.values()).forEach(handle -> handle.onSessionTerminated(reason));
     handles.clear();
   }
