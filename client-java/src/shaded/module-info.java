@@ -4,6 +4,7 @@ module io.kvorum.client {
   requires java.naming;
   requires jdk.unsupported;
   requires static micrometer.core;
+  requires static micrometer.observation;
   requires static org.jspecify;
 
   exports io.kvorum.client;

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 /// A local copy of a key or of the keys under a prefix, like a Kubernetes informer. It lists the
 /// keys and then watches them. If the watch's revision is compacted, it lists them again and
 /// reports the differences, including the deletions that it missed. It retries until it is closed,
-/// unless the cluster rejects it permanently.
+/// even if its password or its permission is rejected.
 ///
 /// The contents always equal the store at some revision. A key that cannot be decoded is logged and
 /// left out, whereas a value that cannot be decoded fails only [KeyValue#value]. Reads never
@@ -26,9 +26,16 @@ public interface Cache<K, V> extends Subscription {
   /// just after a reconnect.
   boolean isSynced();
 
+  /// Returns for how long the cache has been waiting to be synced, or zero if it is not waiting.
+  default Duration staleness() {
+    return Duration.ZERO;
+  }
+
   /// Waits until [#isSynced] is true.
   ///
-  /// @throws ClientException with the reason `TIMEOUT`, or the one that ended the cache
+  /// @throws ClientException with the reason `TIMEOUT`, or the one that ended the cache. If the
+  ///   cache has never been synced, a rejected password, permission, or certificate also ends the
+  ///   wait, although the cache keeps trying
   void awaitSynced(Duration timeout);
 
   /// Returns the cached version of a key, or empty if there is none.

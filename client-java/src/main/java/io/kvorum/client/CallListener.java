@@ -2,6 +2,7 @@ package io.kvorum.client;
 
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /// Observes a client's calls, for metrics. It runs on the client's I/O threads, so it must be fast
 /// and must not block.
@@ -14,4 +15,12 @@ public interface CallListener {
   /// @param failure the reason why the call failed, or empty if it succeeded. It is `INTERRUPTED`
   ///   for any call that its caller has abandoned
   void onCall(String method, Duration latency, Optional<ClientException.Reason> failure);
+
+  /// Called on the thread that starts a call, for tracing. Returns the listener whose [#onCall] is
+  /// told of the end of that call, which by default is this one.
+  ///
+  /// @param metadata adds a header to the call, such as `traceparent`, until this method returns
+  default CallListener onStart(String method, BiConsumer<String, String> metadata) {
+    return this;
+  }
 }

@@ -54,6 +54,9 @@ final class Campaign implements Leadership, ClientRuntime.Resource {
   private final CompletableFuture<Boolean> exited = new CompletableFuture<>();
   private volatile boolean stopping;
 
+  /// Why the candidate is not in the queue, unless it is.
+  private volatile @Nullable ClientException lastFailure;
+
   /// The term whose task might be running.
   private volatile @Nullable Term term;
 
@@ -109,17 +112,22 @@ final class Campaign implements Leadership, ClientRuntime.Resource {
     int failures = 0;
     while (!stopping) {
       try {
-        TaskResult result =
-            new Term(coordinator.acquire(candidate, Deadline.never()).orElseThrow()).serve();
+        LockHandle elected =
+            coordinator
+                .acquire(candidate, Deadline.never(), () -> lastFailure = null)
+                .orElseThrow();
+        TaskResult result = new Term(elected).serve();
         if (result == TaskResult.FINISHED) {
           return;
         }
         failures = result == TaskResult.FAILED ? failures + 1 : 0;
       } catch (ClientException e) {
-        if (!Failures.isTransient(e) && !isCertificateRotation(e)) {
+        if (!Failures.canHeal(e)) {
           throw e;
         }
-        Level level = ++failures == 1 ? Level.WARNING : Level.DEBUG;
+        Level level = lastFailure == null ? Level.WARNING : Level.DEBUG;
+        lastFailure = e;
+        failures++;
         log.log(level, "failed to campaign for " + name + "; retrying", e);
       }
       if (failures > 0) {
@@ -130,9 +138,9 @@ final class Campaign implements Leadership, ClientRuntime.Resource {
     }
   }
 
-  /// Once TLS has worked, its failure is more likely to be temporary than a wrong setting.
-  private boolean isCertificateRotation(ClientException failure) {
-    return failure.reason() == Reason.TLS_FAILED && runtime.rpc().hasSucceeded();
+  @Override
+  public Optional<ClientException> failure() {
+    return termination.hasEnded() ? Optional.empty() : Optional.ofNullable(lastFailure);
   }
 
   @Override

@@ -2,12 +2,17 @@ package io.kvorum.client;
 
 import static java.util.Objects.requireNonNull;
 
+import io.kvorum.client.core.CallObserver;
 import io.kvorum.client.core.Endpoint;
 import io.kvorum.client.core.RpcClient;
+import io.kvorum.client.core.RpcException;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
@@ -101,6 +106,14 @@ public final class ClientBuilder {
     return this;
   }
 
+  /// Like [#credentials(String, String)], but asks for the password before each authentication, so
+  /// that it can change while the client is running. The supplier may block, as when it reads a
+  /// file. If it throws, the calls that need it fail with `UNAUTHENTICATED`.
+  public ClientBuilder credentials(String user, Supplier<String> password) {
+    rpc.credentials(user, requireNonNull(password, "password"));
+    return this;
+  }
+
   /// Like [#credentials], with an existing token, such as a JSON Web Token.
   public ClientBuilder token(String token) {
     rpc.token(token);
@@ -131,10 +144,20 @@ public final class ClientBuilder {
   /// Sets a listener that observes every call, such as
   /// `io.kvorum.client.micrometer.MicrometerCallListener`.
   public ClientBuilder callListener(CallListener listener) {
-    requireNonNull(listener, "listener");
-    rpc.callObserver((method, latency, failure) ->
-        listener.onCall(method, latency, failure.map(Failures::reasonOf)));
+    rpc.callObserver(new ListenerAdapter(requireNonNull(listener, "listener")));
     return this;
+  }
+
+  private record ListenerAdapter(CallListener listener) implements CallObserver {
+    @Override
+    public CallObserver onStart(String method, BiConsumer<String, String> metadata) {
+      return new ListenerAdapter(listener.onStart(method, metadata));
+    }
+
+    @Override
+    public void onCall(String method, Duration latency, Optional<RpcException> failure) {
+      listener.onCall(method, latency, failure.map(Failures::reasonOf));
+    }
   }
 
   /// Creates the client, which connects in the background and spreads its calls over the endpoints.
@@ -149,6 +172,7 @@ public final class ClientBuilder {
                 .selfContained()
                 .balanceLoad()
                 .trackWatchProgress()
+                .retryDeniedWatches()
                 .build(),
             new CallbackExecutor(executor));
     return new DefaultKvorumClient(

@@ -35,6 +35,7 @@ final class ClientRuntime {
   private final CallbackExecutor callbacks;
   private final DurablePermitTracker durablePermits;
   private final TtlLeases ttlLeases;
+  private final OpenCaches caches;
   private final Set<Resource> resources = new LinkedHashSet<>(); // guarded by itself
   private volatile boolean closed;
 
@@ -43,6 +44,7 @@ final class ClientRuntime {
     this.callbacks = callbacks;
     this.durablePermits = new DurablePermitTracker(rpc);
     this.ttlLeases = new TtlLeases(rpc.lease());
+    this.caches = new OpenCaches(callbacks);
   }
 
   RpcClient rpc() {
@@ -60,6 +62,10 @@ final class ClientRuntime {
 
   TtlLeases ttlLeases() {
     return ttlLeases;
+  }
+
+  OpenCaches caches() {
+    return caches;
   }
 
   boolean isClosed() {

@@ -54,10 +54,15 @@ record Coordinator(ClientRuntime runtime, SharedSession session, Duration timeou
   ///
   /// @throws ClientException with the outcome `NOT_APPLIED`, because the caller has left the queue
   Optional<LockHandle> acquire(Contender contender, Deadline waitDeadline) {
+    return acquire(contender, waitDeadline, () -> {});
+  }
+
+  /// Like [#acquire(Contender, Deadline)], but runs `onQueued` whenever it has joined the queue.
+  Optional<LockHandle> acquire(Contender contender, Deadline waitDeadline, Runnable onQueued) {
     Deadline responseDeadline = waitDeadline.max(Deadline.after(timeout));
     while (true) {
       try {
-        return attempt(contender, waitDeadline, responseDeadline);
+        return attempt(contender, waitDeadline, responseDeadline, onQueued);
       } catch (ClientException e) {
         runtime.checkOpen();
         if (!TRANSIENT.contains(e.reason()) || responseDeadline.hasPassed()) {
@@ -68,7 +73,7 @@ record Coordinator(ClientRuntime runtime, SharedSession session, Duration timeou
   }
 
   private Optional<LockHandle> attempt(
-      Contender contender, Deadline waitDeadline, Deadline responseDeadline) {
+      Contender contender, Deadline waitDeadline, Deadline responseDeadline, Runnable onQueued) {
     Deadline sessionDeadline = responseDeadline.min(Deadline.after(timeout));
     LockHandle handle = session.get(sessionDeadline.remaining()).enqueue(contender);
     try {
@@ -76,6 +81,9 @@ record Coordinator(ClientRuntime runtime, SharedSession session, Duration timeou
     } catch (ClientException e) {
       handle.close();
       throw e;
+    }
+    if (!handle.acquired().isCompletedExceptionally()) {
+      onQueued.run();
     }
     try {
       return awaitFront(handle, waitDeadline) ? Optional.of(handle) : Optional.empty();

@@ -22,9 +22,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArraySet;
-import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -49,10 +50,16 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
       new TreeMap<>(ByteString.unsignedLexicographicalComparator());
   private long revision;
 
-  /// Open while the cache is synced, and after it has ended.
-  private volatile CountDownLatch synced = new CountDownLatch(1);
+  private boolean wasSynced;
 
-  private volatile @Nullable ClientException unsyncedCause;
+  /// The time since the cache was last synced. Null while it is synced, and after it has ended.
+  private volatile @Nullable Outage outage =
+      new Outage(System.nanoTime(), null, new CompletableFuture<>());
+
+  /// @param cause the latest failure, or null while the first load has had none
+  /// @param over completes when it has ended, or fails if the first load has been denied
+  private record Outage(
+      long startNanos, @Nullable ClientException cause, CompletableFuture<Boolean> over) {}
 
   DefaultCache(
       ClientRuntime runtime, Keyspace<K, V> keyspace, RequestRange range, Duration loadTimeout) {
@@ -66,9 +73,11 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
 
   Cache<K, V> start() {
     runtime.register(this);
+    runtime.caches().add(name(), this);
     Reflector reflector = new Reflector(runtime, range, loadTimeout, this, serial);
     termination.onEnd(failure -> {
       runtime.unregister(this);
+      runtime.caches().remove(this);
       subscriptions.forEach(subscription -> subscription.termination().end(failure));
       serial.execute(reflector::stop);
       serial.execute(this::onSynced); // wakes the waiters
@@ -77,22 +86,45 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
     return this;
   }
 
+  /// The key or the prefix, including any namespace.
+  String name() {
+    return range.key().toStringUtf8();
+  }
+
   @Override
   public boolean isSynced() {
-    return synced.getCount() == 0 && !termination.hasEnded();
+    return outage == null && !termination.hasEnded();
+  }
+
+  @Override
+  public Duration staleness() {
+    Outage current = outage;
+    return current == null
+        ? Duration.ZERO
+        : Duration.ofNanos(System.nanoTime() - current.startNanos());
+  }
+
+  @Override
+  public Optional<ClientException> failure() {
+    return Optional.ofNullable(outage).map(Outage::cause);
   }
 
   @Override
   public void awaitSynced(Duration timeout) {
+    Outage awaited = outage;
     try {
-      if (!synced.await(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS)) {
-        ClientException cause = unsyncedCause;
-        String message =
-            "the cache is not synced after "
-                + timeout
-                + (cause == null ? "" : ": " + cause.getMessage());
-        throw new ClientException(Reason.TIMEOUT, Outcome.NOT_APPLIED, message, cause);
+      if (awaited != null) {
+        awaited.over().get(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
       }
+    } catch (TimeoutException e) {
+      ClientException cause = failure().orElse(null);
+      String message =
+          "the cache is not synced after "
+              + timeout
+              + (cause == null ? "" : ": " + cause.getMessage());
+      throw new ClientException(Reason.TIMEOUT, Outcome.NOT_APPLIED, message, cause);
+    } catch (ExecutionException e) {
+      throw Failures.copyOf(Failures.translate(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw Failures.interrupted(Outcome.NOT_APPLIED);
@@ -232,13 +264,27 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
   }
 
   void onSynced() {
-    synced.countDown();
+    wasSynced = true;
+    Outage ended = outage;
+    outage = null;
+    if (ended != null) {
+      ended.over().complete(true);
+    }
   }
 
   void onUnsynced(ClientException cause) {
-    unsyncedCause = cause;
-    if (isSynced()) {
-      synced = new CountDownLatch(1);
+    Outage current = outage;
+    if (termination.hasEnded()) {
+      return;
+    }
+    if (current == null) {
+      outage = new Outage(System.nanoTime(), cause, new CompletableFuture<>());
+    } else if (!wasSynced
+        && Failures.isDenial(cause)) { // probably a wrong setting, so tell the waiters
+      outage = new Outage(current.startNanos(), cause, new CompletableFuture<>());
+      current.over().completeExceptionally(cause);
+    } else {
+      outage = new Outage(current.startNanos(), cause, current.over());
     }
   }
 

@@ -5,6 +5,7 @@ import io.kvorum.client.core.coordination.Contender;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /// The implementation of [KvorumClient].
@@ -87,5 +88,15 @@ final class DefaultKvorumClient extends DefaultKeyValueStore<String, String>
   @Override
   public Subscription onConnectionState(Consumer<ConnectionState> listener) {
     return ConnectionStateSubscription.start(runtime, Objects.requireNonNull(listener, "listener"));
+  }
+
+  @Override
+  public boolean hasSession() {
+    return session.isAlive();
+  }
+
+  @Override
+  public void onCache(BiConsumer<String, Cache<?, ?>> listener) {
+    runtime.caches().addListener(Objects.requireNonNull(listener, "listener"));
   }
 }

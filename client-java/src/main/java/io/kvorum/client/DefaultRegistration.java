@@ -143,7 +143,8 @@ final class DefaultRegistration<V> implements Registration<V>, ClientRuntime.Res
   }
 
   /// A new value takes the key over, typically from an earlier run of the process. Other writes
-  /// only fill a gap, so that a process that resumes after a pause does not displace its successor.
+  /// replace only a key that is missing or older than this registration's, as after a restore. So a
+  /// process that resumes after a pause does not displace its successor.
   ///
   /// @param knownRevision a new value is written only if the key has not changed since, so that a
   ///   request that arrives late cannot undo a later update
@@ -153,7 +154,7 @@ final class DefaultRegistration<V> implements Registration<V>, ClientRuntime.Res
         pending != null
             ? Txn.when(Guard.modRevision(range, CompareResult.LESS, knownRevision + 1))
                 .then(Put.of(key, pending.value()).lease(leaseId))
-            : Txn.when(Guard.createRevision(range, CompareResult.EQUAL, 0))
+            : Txn.when(Guard.modRevision(range, CompareResult.LESS, ownedRevision()))
                 .then(Put.of(key, requireNonNull(owned).getValue()).lease(leaseId))
                 .otherwise(Txn.when(isDetached()).then(Put.leaseOnly(key, leaseId)));
     return writer.fence().around(write).then(Get.of(range));
@@ -219,6 +220,11 @@ final class DefaultRegistration<V> implements Registration<V>, ClientRuntime.Res
   public CompletableFuture<?> onClientClose(ClientException reason) {
     fail(reason);
     return revoked;
+  }
+
+  @Override
+  public Optional<ClientException> failure() {
+    return termination.hasEnded() ? Optional.empty() : Optional.ofNullable(lastFailure);
   }
 
   @Override

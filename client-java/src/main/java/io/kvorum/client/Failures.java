@@ -115,6 +115,20 @@ final class Failures {
     };
   }
 
+  /// Whether someone has to repair a password, a permission, or a certificate. A call reports that
+  /// at once, whereas a long-lived object retries (decision 38).
+  static boolean isDenial(ClientException failure) {
+    return switch (failure.reason()) {
+      case UNAUTHENTICATED, PERMISSION_DENIED, TLS_FAILED -> true;
+      default -> false;
+    };
+  }
+
+  /// Whether a long-lived object should retry after this failure.
+  static boolean canHeal(ClientException failure) {
+    return isTransient(failure) || isDenial(failure);
+  }
+
   /// Whether a grant was rejected because its lease ID is in use.
   static boolean isLeaseExists(Throwable failure) {
     return "etcdserver: lease already exists".equals(translate(failure).getMessage());

@@ -4,6 +4,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /// A client for a Kvorum or etcd cluster. It is also the [KeyValueStore] for string keys and
@@ -107,6 +108,15 @@ public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseab
   /// Calls `listener` with the current state, and then with every change. After `CLOSED`, the
   /// subscription ends with that reason. If the listener throws, that is only logged.
   Subscription onConnectionState(Consumer<ConnectionState> listener);
+
+  /// Whether the client has a live session. It opens one for its first lock, permit, or campaign.
+  default boolean hasSession() {
+    return false;
+  }
+
+  /// Calls `listener` with every open cache of this client and its views, and then with each new
+  /// one, for monitoring. The first argument is the cache's key or prefix, including any namespace.
+  default void onCache(BiConsumer<String, Cache<?, ?>> listener) {}
 
   /// Releases this client's locks, leases, and registrations, ends its watches and caches, and
   /// fails its in-flight calls with the reason `CLOSED`. Waits briefly for the cluster to confirm

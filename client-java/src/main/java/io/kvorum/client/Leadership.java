@@ -7,8 +7,8 @@ import java.util.concurrent.CompletionStage;
 /// Thread-safe.
 ///
 /// A campaign that fails is retried with backoff if the failure can heal, as after an outage, an
-/// exceeded quota, or an internal error. A TLS failure is retried only if the client has connected
-/// before. Elections interoperate with `etcdctl elect` and Go's `concurrency.Election`.
+/// exceeded quota, or a rejected password, permission, or certificate. Elections interoperate with
+/// `etcdctl elect` and Go's `concurrency.Election`.
 public interface Leadership extends Subscription {
   /// Whether this candidate leads, as far as the client can tell; see [Permit#isHeld].
   default boolean isLeader() {
@@ -21,7 +21,7 @@ public interface Leadership extends Subscription {
 
   /// Completes once the candidate has resigned and its task has exited: normally if this handle or
   /// the client was closed or the task returned, and otherwise with a permanent rejection such as
-  /// `PERMISSION_DENIED`, which is also logged.
+  /// `TOO_LARGE`, which is also logged.
   @Override
   CompletionStage<Void> done();
 

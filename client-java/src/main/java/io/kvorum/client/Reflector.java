@@ -15,6 +15,7 @@ import io.kvorum.proto.etcd.RangeRequest.SortOrder;
 import io.kvorum.proto.etcd.RangeRequest.SortTarget;
 import io.kvorum.proto.etcd.RangeResponse;
 import io.kvorum.proto.mvcc.Event;
+import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,6 +29,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// State is confined to the cache's serial executor, which borrows the core's threads.
 final class Reflector {
+  private static final System.Logger log = System.getLogger(Cache.class.getName());
+
   /// Keys per request. Halved whenever a response is too large.
   private static final int MAX_PAGE_KEYS = 1000;
 
@@ -40,6 +43,7 @@ final class Reflector {
   private int pageKeys = MAX_PAGE_KEYS;
   private int failures; // since the watch was last created
   private @Nullable ClientWatcher watcher;
+  private boolean hasLoggedDenial; // since the cache was last synced
   private boolean stopped;
 
   Reflector(
@@ -95,7 +99,7 @@ final class Reflector {
     if (failure.reason() == Reason.TOO_LARGE && pageKeys > 1) {
       pageKeys /= 2;
       list();
-    } else if (Failures.isTransient(failure) || isCertificateRotation(failure)) {
+    } else if (Failures.canHeal(failure)) {
       listLater(failure);
     } else {
       cache.fail(failure);
@@ -104,21 +108,18 @@ final class Reflector {
 
   private void onWatchFailure(ClientException failure) {
     // A listing skips the events that are too large for the stream.
-    if (Failures.isTransient(failure)
-        || isCertificateRotation(failure)
-        || failure.reason() == Reason.TOO_LARGE) {
+    if (Failures.canHeal(failure) || failure.reason() == Reason.TOO_LARGE) {
       listLater(failure);
     } else {
       cache.fail(failure);
     }
   }
 
-  /// Once TLS has worked, its failure is more likely to be temporary than a wrong setting.
-  private boolean isCertificateRotation(ClientException failure) {
-    return failure.reason() == Reason.TLS_FAILED && watcher != null;
-  }
-
   private void listLater(ClientException cause) {
+    if (Failures.isDenial(cause) && !hasLoggedDenial) {
+      hasLoggedDenial = true;
+      log.log(Level.WARNING, "cannot cache " + cache.name() + "; retrying: " + cause.getMessage());
+    }
     cache.onUnsynced(cause);
     runtime.rpc().retryLater(++failures, () -> serial.execute(this::list));
   }
@@ -144,6 +145,7 @@ final class Reflector {
 
     private void onSynced() {
       failures = 0;
+      hasLoggedDenial = false;
       cache.onSynced();
     }
 

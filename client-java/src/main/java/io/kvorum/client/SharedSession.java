@@ -35,6 +35,10 @@ final class SharedSession implements ClientRuntime.Resource {
     return lockHolds;
   }
 
+  synchronized boolean isAlive() {
+    return current != null && current.isDone() && !isLost(current);
+  }
+
   /// Returns the session, waiting up to `timeout` for it to open.
   Session get(Duration timeout) {
     CompletableFuture<Session> previous;

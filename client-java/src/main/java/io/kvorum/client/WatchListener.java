@@ -11,7 +11,7 @@ public interface WatchListener<K, V> {
 
   /// Called exactly once when the watch ends for any reason other than [Subscription#close]: its
   /// revision was compacted (`COMPACTED`), the cluster has gone back to an earlier revision
-  /// (`FUTURE_REVISION`), the server rejected it, a key could not be decoded, [#onEvents] threw, or
-  /// the client was closed.
+  /// (`FUTURE_REVISION`), an event was too large, a key could not be decoded, [#onEvents] threw, or
+  /// the client was closed. A watch that loses its access only [waits][Subscription#failure].
   void onError(ClientException error);
 }

@@ -14,9 +14,11 @@ import io.kvorum.proto.mvcc.Event;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /// Connects a watch of the core to a [WatchListener]. The core buffers the events, resumes the
 /// watch, calls this class serially on the callback executor, and reports the client's close.
@@ -29,6 +31,8 @@ final class WatchSubscription<K, V> implements Subscription, WatchObserver {
   private final Duration timeout;
   private final WatchListener<K, V> listener;
   private final Termination termination;
+
+  private volatile @Nullable ClientWatcher coreWatcher; // null until it has been created
 
   /// Changes up to this revision precede the watch. Written before the first callback.
   private long skippedRevision;
@@ -70,6 +74,7 @@ final class WatchSubscription<K, V> implements Subscription, WatchObserver {
       close();
       throw Failures.explainTimeout(e, watcher.disconnectCause().map(runtime::translate));
     }
+    coreWatcher = watcher;
     started.complete(true);
     return this;
   }
@@ -156,6 +161,14 @@ final class WatchSubscription<K, V> implements Subscription, WatchObserver {
         log.log(Level.WARNING, "a watch listener's onError threw an exception", e);
       }
     }
+  }
+
+  @Override
+  public Optional<ClientException> failure() {
+    return Optional.ofNullable(coreWatcher)
+        .filter(watcher -> !termination.hasEnded())
+        .flatMap(ClientWatcher::disconnectCause)
+        .map(runtime::translate);
   }
 
   @Override

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -27,6 +28,13 @@ class RecordingListener<V> implements WatchListener<String, V>, Consumer<WatchEv
   static void awaitDone(Subscription subscription) {
     CompletableFuture<Void> done = subscription.done().toCompletableFuture();
     done.orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+  }
+
+  /// Waits until `subscription` reports that it is retrying for `reason`.
+  static void awaitFailure(Subscription subscription, ClientException.Reason reason) {
+    eventually()
+        .until(
+            () -> subscription.failure().map(ClientException::reason).equals(Optional.of(reason)));
   }
 
   @Override

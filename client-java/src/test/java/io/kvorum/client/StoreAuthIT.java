@@ -2,7 +2,7 @@ package io.kvorum.client;
 
 import static io.kvorum.client.ClientAssertions.assertFails;
 import static io.kvorum.client.ClientException.Outcome.NOT_APPLIED;
-import static io.kvorum.client.RecordingListener.awaitDone;
+import static io.kvorum.client.RecordingListener.awaitFailure;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kvorum.client.ClientException.Reason;
@@ -43,7 +43,7 @@ class StoreAuthIT {
             builder(kvorum).token("wrong"))) {
       try (KvorumClient client = builder.build()) {
         assertFails(Reason.UNAUTHENTICATED, NOT_APPLIED, () -> client.put("k", "v"));
-        assertFails(Reason.UNAUTHENTICATED, NOT_APPLIED, () -> awaitDone(client.campaign("e", "")));
+        awaitFailure(client.campaign("e", ""), Reason.UNAUTHENTICATED);
       }
     }
   }

@@ -3,6 +3,7 @@ package io.kvorum.client;
 import static io.kvorum.client.ClientAssertions.assertFails;
 import static io.kvorum.client.RecordingListener.TIMEOUT;
 import static io.kvorum.client.RecordingListener.awaitDone;
+import static io.kvorum.client.RecordingListener.awaitFailure;
 import static io.kvorum.client.RecordingListener.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -55,8 +56,7 @@ class TlsSettingsIT {
   private static void assertRejectsServer(ClientBuilder builder) {
     try (KvorumClient client = builder.build()) {
       assertFails(Reason.TLS_FAILED, Outcome.NOT_APPLIED, () -> client.put("k", "v"));
-      assertFails(
-          Reason.TLS_FAILED, Outcome.NOT_APPLIED, () -> awaitDone(client.campaign("e", "")));
+      awaitFailure(client.campaign("e", ""), Reason.TLS_FAILED);
     }
   }
 

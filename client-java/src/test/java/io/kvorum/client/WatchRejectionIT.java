@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 @KvorumTest(rootPassword = "secret")
 class WatchRejectionIT {
   @Test
-  void anonymousClient_watchesCachesOrRegisters_failsInsteadOfRetrying(TestCluster kvorum) {
+  void anonymousClient_watchesCachesOrRegisters_tellsTheCaller(TestCluster kvorum) {
     RecordingListener<String> listener = new RecordingListener<>();
     try (KvorumClient client = KvorumClient.builder(kvorum.endpoints()).timeout(TIMEOUT).build()) {
       Cache<String, String> cache = client.cacheKey("k");
