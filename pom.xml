@@ -119,6 +119,7 @@
     <junit.version>6.1.3</junit.version>
     <logback.version>1.6.10</logback.version>
     <micrometer.version>1.18.1</micrometer.version>
+    <micrometer-tracing.version>1.8.1</micrometer-tracing.version>
     <netty.version>4.2.22.Final</netty.version>
     <nullaway.version>0.14.4</nullaway.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
@@ -128,12 +129,13 @@
     <re2j.version>1.9</re2j.version>
     <rocksdb.version>11.14.0</rocksdb.version>
     <slf4j.version>2.0.20</slf4j.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
     <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
-    <!-- The starter compiles against the oldest supported Spring Boot, plus the health API of version 4. -->
-    <spring-boot.version>3.5.16</spring-boot.version>
-    <spring-boot-4.version>4.2.1</spring-boot-4.version>
-    <spring.version>6.2.19</spring.version>
-    <spring-integration.version>6.5.10</spring-integration.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <spring.version>7.1.1</spring.version>
+    <spring-integration.version>7.2.1</spring-integration.version>
+    <spring-cloud.version>5.1.1</spring-cloud.version>
+    <reactor.version>3.9.1</reactor.version>
     <jakarta-annotation.version>3.0.0</jakarta-annotation.version>
     <spring-security.version>7.2.1</spring-security.version>
     <testcontainers.version>2.0.5</testcontainers.version>

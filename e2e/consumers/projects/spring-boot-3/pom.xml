@@ -7,7 +7,7 @@
     <version>1</version>
   </parent>
   <artifactId>spring-boot-3</artifactId>
-  <description>Spring tests that receive the endpoints as a property, with jetcd and with the starter, but no Actuator. Spring Boot 3.5 brings Netty 4.1 and JUnit 5.</description>
+  <description>A Spring test that receives the endpoints as a property, with jetcd and without the starter. Spring Boot 3.5 brings Netty 4.1 and JUnit 5.</description>
 
   <dependencyManagement>
     <dependencies>
@@ -26,10 +26,6 @@
       <groupId>org.springframework.boot</groupId>
       <artifactId>spring-boot-starter</artifactId>
     </dependency>
-    <dependency>
-      <groupId>io.kvorum</groupId>
-      <artifactId>kvorum-spring-boot-starter</artifactId>
-    </dependency>
     <!-- The last version that runs on Netty 4.1. -->
     <dependency>
       <groupId>io.etcd</groupId>
@@ -47,43 +43,9 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>org.springframework</groupId>
-      <artifactId>spring-jdbc</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.h2database</groupId>
-      <artifactId>h2</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>
-
-  <build>
-    <plugins>
-      <plugin>
-        <artifactId>maven-compiler-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-testCompile</id>
-            <configuration>
-              <compileSourceRoots>
-                <root>${project.basedir}/src/test/java</root>
-                <root>${project.basedir}/../spring-shared/src/test/java</root>
-              </compileSourceRoots>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-    </plugins>
-  </build>
 </project>

@@ -5,6 +5,7 @@ import io.kvorum.client.ClientBuilder;
 import io.kvorum.client.KvorumClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ObjectProvider;
@@ -18,28 +19,33 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.ssl.SslBundles;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 import org.springframework.util.Assert;
+import org.springframework.util.ClassUtils;
 
 /// Creates a [KvorumClient] from the `kvorum.*` properties, unless the application defines its own.
 /// The client connects in the background, so the application starts even if the cluster is down. It
 /// reports to the application's [CallListener] bean, if there is one.
 ///
-/// Depending on the properties, it also creates an embedded member and the [LeaderElection].
+/// Depending on the properties, it also creates an embedded member, the [LeaderElection], and the
+/// [ConfigWatcher].
 ///
 /// No bean has a condition on a property. Spring's ahead-of-time (AOT) processing evaluates
 /// conditions during the build, when properties such as the instance's name are not known yet. A
 /// bean that the properties do not call for is therefore always defined, and its method returns
 /// null, which Spring injects as an absent bean.
-@AutoConfiguration
+@AutoConfiguration(
+    afterName =
+        "org.springframework.boot.micrometer.observation.autoconfigure.ObservationAutoConfiguration")
 @EnableConfigurationProperties(KvorumProperties.class)
 @Import({
-  CachedContextConfiguration.class,
   IntegrationConfiguration.class,
+  ObservationConfiguration.class,
   MetricsConfiguration.class
 })
 public final class KvorumAutoConfiguration {
@@ -65,11 +71,12 @@ public final class KvorumAutoConfiguration {
   PropertiesConnectionDetails kvorumConnectionDetails(
       KvorumProperties properties,
       ObjectProvider<SslBundles> sslBundles,
+      Environment environment,
       Optional<InstanceMember> member) {
     if (properties.usesEmbeddedCluster() && member.isEmpty()) {
       checkIsOnlyAClient(properties);
     }
-    return new PropertiesConnectionDetails(properties, sslBundles);
+    return new PropertiesConnectionDetails(properties, sslBundles::getObject, environment);
   }
 
   /// An instance without a member becomes ready, so the cluster must not be counting on its vote.
@@ -100,15 +107,8 @@ public final class KvorumAutoConfiguration {
       KvorumProperties properties,
       ObjectProvider<CallListener> callListener) {
     ClientBuilder builder =
-        connection
-            .clientBuilder()
-            .timeout(properties.timeout())
-            .sessionTtl(properties.sessionTtl())
-            .maxResponseBytes(Math.toIntExact(properties.maxResponseSize().toBytes()));
+        PropertiesConnectionDetails.tune(connection.clientBuilder(), properties);
     callListener.ifAvailable(builder::callListener);
-    if (properties.namespace() != null) {
-      builder.namespace(properties.namespace());
-    }
     return builder.build();
   }
 
@@ -117,7 +117,19 @@ public final class KvorumAutoConfiguration {
       KvorumProperties properties,
       Optional<InstanceMember> member,
       ObjectProvider<KvorumClient> client) {
+    Assert.state(
+        !properties.discovery().enabled()
+            || ClassUtils.isPresent(
+                "org.springframework.cloud.client.discovery.DiscoveryClient", null),
+        "kvorum.discovery.enabled requires Spring Cloud; add spring-cloud-starter-loadbalancer");
     return new StartupCheck(properties, member, client);
+  }
+
+  @Bean
+  @Nullable ConfigWatcher kvorumConfigWatcher(
+      ConfigurableApplicationContext context, ObjectProvider<KvorumClient> client) {
+    List<ConfigImport> imports = ConfigImport.findAll(context.getEnvironment());
+    return imports.isEmpty() ? null : new ConfigWatcher(client.getObject(), imports, context);
   }
 
   /// @param client looked up only for an election, because an application without one may have

@@ -5,10 +5,10 @@ import io.kvorum.client.KvorumClient;
 import java.util.Objects;
 import org.springframework.integration.support.locks.LockRegistry;
 
-/// Spring Integration's [LockRegistry], for versions 6.5 and 7. Its locks are fair and reentrant,
-/// and last as long as the client's session, so they need neither renewal nor expiry. It keeps no
-/// state for a lock that is not held. Thread-safe.
-public final class KvorumLockRegistry implements LockRegistry {
+/// Spring Integration's [LockRegistry]. Its locks are fair and reentrant, and last as long as the
+/// client's session, so they need neither renewal nor expiry. It keeps no state for a lock that is
+/// not held. Thread-safe.
+public final class KvorumLockRegistry implements LockRegistry<DistributedLock> {
   private final KvorumClient client;
   private final String prefix;
 

@@ -25,10 +25,13 @@ import org.springframework.util.unit.DataSize;
 ///   host.
 /// @param username User to authenticate as.
 /// @param password Password of the user.
+/// @param passwordFile Path of a file with the password, instead of the password itself. It is read
+///   again whenever the client authenticates.
 /// @param token Existing token to authenticate with, instead of a user and password.
 /// @param allowPlaintextCredentials Whether to allow credentials over connections without TLS.
 /// @param timeout Timeout of each call, including its retries.
-/// @param sessionTtl How long the cluster retains the locks of an unresponsive client.
+/// @param sessionTtl How long the cluster retains the locks and the registration of an unresponsive
+///   client.
 /// @param maxResponseSize Size of the largest response that the client accepts.
 /// @param healthTimeout How long the health indicator waits for the cluster.
 /// @param instanceName Name of this instance among the embedded members and in the election. The
@@ -36,6 +39,7 @@ import org.springframework.util.unit.DataSize;
 /// @param election Name of the election that this instance campaigns in.
 /// @param shutdownTimeout How long a leader that shuts down waits for its running methods before it
 ///   interrupts them.
+/// @param discovery Service discovery through Spring Cloud.
 /// @param embedded The cluster that the application's instances form among themselves.
 @ConfigurationProperties(prefix = "kvorum", ignoreUnknownFields = false)
 record KvorumProperties(
@@ -46,6 +50,7 @@ record KvorumProperties(
     @Nullable String serverName,
     @Nullable String username,
     @Nullable String password,
+    @Nullable String passwordFile,
     @Nullable String token,
     boolean allowPlaintextCredentials,
     @DefaultValue("10s") Duration timeout,
@@ -55,6 +60,7 @@ record KvorumProperties(
     @Nullable String instanceName,
     @Nullable String election,
     @DefaultValue("10s") Duration shutdownTimeout,
+    @DefaultValue Discovery discovery,
     @DefaultValue Embedded embedded) {
 
   KvorumProperties {
@@ -70,6 +76,30 @@ record KvorumProperties(
     Assert.isTrue(
         election == null || !election.matches("(?i)|true|false"),
         "kvorum.election must be the name of an election, such as scheduler");
+  }
+
+  /// @param enabled Whether to register this instance, and to find others in the store.
+  /// @param host Host name or IP address to register. The default is server.address, or else the
+  ///   first address that is not loopback.
+  /// @param port Port to register. The default is that of the web server.
+  /// @param metadata Metadata to register.
+  /// @param shutdownDelay How long an instance keeps serving after it has left, so that its callers
+  ///   can notice.
+  record Discovery(
+      boolean enabled,
+      @Nullable String host,
+      @Nullable Integer port,
+      @DefaultValue Map<String, String> metadata,
+      @DefaultValue("1s") Duration shutdownDelay) {
+    Discovery {
+      Assert.isTrue(
+          host == null
+              || host.matches("[\\w.-]+|\\[?[\\p{XDigit}.]*:[\\p{XDigit}.]*:[\\p{XDigit}.:]*]?"),
+          "kvorum.discovery.host must be a host name or an IP address, without a port");
+      Assert.isTrue(
+          port == null || (port > 0 && port <= 0xffff),
+          "kvorum.discovery.port must be from 1 to 65535");
+    }
   }
 
   /// @param members Instances that run a member, each as host, host:port, or either of them after

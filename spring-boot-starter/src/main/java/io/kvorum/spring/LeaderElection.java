@@ -77,9 +77,10 @@ public final class LeaderElection implements SmartLifecycle {
     return entered.permit();
   }
 
-  /// Returns the permanent rejection that has ended the campaign, if any.
+  /// Returns what has ended the campaign, or keeps it from joining the election.
   Optional<Throwable> failure() {
-    return Optional.ofNullable(failure);
+    return Optional.ofNullable(failure)
+        .or(() -> Optional.ofNullable(leadership).flatMap(Leadership::failure));
   }
 
   /// Keeps [LeaderOnly] methods from committing after their term.

@@ -2,6 +2,8 @@ package io.kvorum.spring;
 
 import io.kvorum.client.CallListener;
 import io.kvorum.client.ClientException.Reason;
+import io.kvorum.client.KvorumClient;
+import io.kvorum.client.micrometer.ClientMetrics;
 import io.kvorum.client.micrometer.MicrometerCallListener;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -28,8 +30,17 @@ final class MetricsConfiguration {
 
   @Bean
   MeterBinder kvorumGauges(
-      ObjectProvider<LeaderElection> elections, ObjectProvider<InstanceMember> members) {
+      ObjectProvider<KvorumClient> clients,
+      ObjectProvider<ConfigWatcher> watchers,
+      ObjectProvider<LeaderElection> elections,
+      ObjectProvider<InstanceMember> members) {
     return registry -> {
+      clients.ifUnique(client -> new ClientMetrics(client).bindTo(registry));
+      watchers.ifAvailable(config ->
+          Gauge.builder("kvorum.config.rejected", () -> config.rejection().isPresent() ? 1 : 0)
+              .description(
+                  "Whether the stored configuration is invalid, so that an earlier one is in use")
+              .register(registry));
       elections.ifAvailable(election ->
           Gauge.builder("kvorum.election.leader", () -> election.isLeader() ? 1 : 0)
               .description("Whether this instance leads the application's election")

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.bind.AbstractBindHandler;
@@ -45,6 +46,7 @@ final class PropertyValueCheck implements ConfigurationPropertiesBindHandlerAdvi
           "kvorum.server-name",
           "kvorum.username",
           "kvorum.password",
+          "kvorum.password-file",
           "kvorum.token",
           "kvorum.embedded");
 
@@ -53,7 +55,7 @@ final class PropertyValueCheck implements ConfigurationPropertiesBindHandlerAdvi
       names("kvorum.password", "kvorum.token", "kvorum.embedded.root-password");
 
   private static final List<ConfigurationPropertyName> PATHS =
-      names("kvorum.embedded.data-directory", "kvorum.embedded.tls");
+      names("kvorum.password-file", "kvorum.embedded.data-directory", "kvorum.embedded.tls");
 
   private final Environment environment;
   private final ListableBeanFactory beans;
@@ -67,7 +69,7 @@ final class PropertyValueCheck implements ConfigurationPropertiesBindHandlerAdvi
   public BindHandler apply(BindHandler parent) {
     return new AbstractBindHandler(parent) {
       @Override
-      public Object onSuccess(
+      public @Nullable Object onSuccess(
           ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object value) {
         // For a group of properties, the context has another property, or none.
         ConfigurationProperty property = context.getConfigurationProperty();

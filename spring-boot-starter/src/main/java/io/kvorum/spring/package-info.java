@@ -1,9 +1,10 @@
-/// Spring Boot auto-configuration: a [io.kvorum.client.KvorumClient] bean, an embedded cluster of
-/// the application's instances, [io.kvorum.spring.LeaderOnly] methods, Spring Integration's locks
-/// and leader events, health, metrics, and `@ServiceConnection` for `KvorumContainer`. Supports
-/// Spring Boot 3.5 and 4.
+/// Spring Boot 4 support: a client from properties, imported configuration, service discovery, an
+/// optional cluster among the application's instances, [io.kvorum.spring.LeaderOnly] methods,
+/// Spring Integration's locks and leader events, health, metrics, traces, and `@ServiceConnection`
+/// for `KvorumContainer`.
 ///
-/// Start reading at [io.kvorum.spring.KvorumAutoConfiguration].
+/// Start reading at [io.kvorum.spring.KvorumAutoConfiguration]. Configuration begins at
+/// `ConfigImport`, and discovery at [io.kvorum.spring.KvorumDiscoveryAutoConfiguration].
 ///
 /// The election has no default name, because two applications that shared one by accident would
 /// starve each other. After a term, the transaction manager refuses the commits of its methods.

@@ -28,11 +28,10 @@ class CachedContextIT {
   void classesWithDifferentProperties_runInTurn_eachLeads() throws Exception {
     for (TestClass test : List.of(new First(), new Second(), new LikeFirst())) {
       TestContextManager manager = begin(test);
-      eventually(test.election::isLeader);
+
+      eventually(test.election::isLeader); // Spring has paused the context of the previous class
 
       manager.afterTestClass();
-
-      assertThat(test.election.isRunning()).isFalse();
     }
   }
 

@@ -7,15 +7,20 @@ import io.kvorum.client.CallListener;
 import io.kvorum.client.ConnectionState;
 import io.kvorum.client.KvorumClient;
 import io.kvorum.embedded.TestCluster;
+import io.kvorum.embedded.TestUser;
 import io.kvorum.testcontainers.KvorumContainer;
 import io.kvorum.testkit.KvorumTest;
+import java.io.IOException;
 import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
@@ -122,17 +127,57 @@ class KvorumAutoConfigurationIT {
   class Secured {
     @Test
     void sslBundleAndCredentials_put_succeeds(TestCluster kvorum) {
-      runner
+      secured(kvorum, "kvorum.password=secret")
+          .withPropertyValues("kvorum.endpoints=" + endpoint(kvorum).getAuthority())
+          .run(context ->
+              assertThat(context.getBean(KvorumClient.class).putIfAbsent("key", "value")).isTrue());
+    }
+
+    @Test
+    void sslBundle_reloadedWithANewCa_connectsAgain(TestCluster kvorum) {
+      secured(kvorum, "kvorum.password=secret")
+          .withPropertyValues(
+              "spring.ssl.bundle.pem.kvorum.reload-on-update=true",
+              "spring.ssl.bundle.watch.file.quiet-period=100ms")
+          .run(context -> {
+            KvorumClient client = context.getBean(KvorumClient.class);
+            client.put("key", "value");
+
+            kvorum.rotateCa();
+
+            assertThat(client.get("key")).isPresent();
+          });
+    }
+
+    @Test
+    void passwordFile_rewrittenByAnEditor_isReadAgain(TestCluster kvorum, @TempDir Path directory)
+        throws IOException {
+      Path file = Files.writeString(directory.resolve("password"), "first\n");
+      TestUser user = kvorum.addUser("orders", "first");
+      user.grant("");
+      secured(kvorum, "kvorum.password-file=" + file)
+          .withPropertyValues("kvorum.username=orders")
+          .run(context -> {
+            KvorumClient client = context.getBean(KvorumClient.class);
+            client.put("key", "value");
+
+            user.changePassword("second");
+            Files.writeString(file, "\uFEFFsecond\r\n");
+
+            assertThat(client.get("key")).isPresent();
+          });
+    }
+
+    private ApplicationContextRunner secured(TestCluster kvorum, String password) {
+      return runner
           .withConfiguration(AutoConfigurations.of(SslAutoConfiguration.class))
           .withPropertyValues(
               "spring.ssl.bundle.pem.kvorum.truststore.certificate="
                   + kvorum.caCertificate().toUri(),
-              "kvorum.endpoints=" + endpoint(kvorum).getAuthority(),
+              "kvorum.endpoints=" + endpoint(kvorum),
               "kvorum.ssl-bundle=kvorum",
               "kvorum.username=root",
-              "kvorum.password=secret")
-          .run(context ->
-              assertThat(context.getBean(KvorumClient.class).putIfAbsent("key", "value")).isTrue());
+              password);
     }
   }
 

@@ -18,8 +18,7 @@ import org.springframework.test.context.ContextConfiguration;
 import org.springframework.test.context.TestPropertySource;
 
 /// The guide's recipe for tests. The subclasses differ in their properties, so Spring caches a
-/// context for each, and whichever runs second must not have to compete with the first. Runs on
-/// both versions of Spring Boot.
+/// context for each, and whichever runs second must not have to compete with the first.
 @KvorumTest(endpointsProperty = "kvorum.endpoints")
 @ContextConfiguration(classes = CachedContextContract.Job.class)
 @TestPropertySource(properties = "kvorum.election=cached")
