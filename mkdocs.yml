@@ -52,6 +52,7 @@ nav:
       - develop/etcd-clients.md
       - develop/java-client.md
       - develop/spring.md
+      - develop/spring-cluster.md
       - develop/coming-from.md
       - develop/transactions.md
       - develop/watches.md

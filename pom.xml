@@ -62,6 +62,7 @@
     <module>client-java/examples</module>
     <module>deploy/bom</module>
     <module>spring-boot-starter</module>
+    <module>spring-boot-starter/examples/greeter</module>
     <module>mvcc</module>
     <module>benchmarks</module>
   </modules>

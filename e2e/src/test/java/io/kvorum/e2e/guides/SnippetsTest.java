@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// whitespace and Maven versions.
 class SnippetsTest {
   private static final Path ROOT = Path.of(System.getProperty("kvorum.root", "."));
-  private static final String SPRING_EXAMPLE = "spring-boot-starter/examples/spring-cluster";
+  private static final String SPRING_EXAMPLES = "spring-boot-starter/examples";
 
   static Stream<String> documents() throws IOException {
     try (Stream<Path> guides = Files.list(ROOT.resolve("docs/develop"))) {
@@ -31,7 +31,7 @@ class SnippetsTest {
     String tests =
         read("e2e/src/test/java/io/kvorum/e2e", "{guides/*IT.java,clients/ContainersIT.java}")
             + read("spring-boot-starter/src/test/java", "**IT.java")
-            + read(SPRING_EXAMPLE + "/src", "**.java")
+            + read(SPRING_EXAMPLES, "*/src/**.java")
             + read("client-java/examples/src/main/java", "**.java");
 
     assertThat(snippets(document, "java"))
@@ -46,7 +46,7 @@ class SnippetsTest {
     String projects =
         read("e2e/consumers/projects", "*/pom.xml")
             + read("e2e/pom.xml")
-            + read(SPRING_EXAMPLE + "/pom.xml");
+            + read(SPRING_EXAMPLES, "*/pom.xml");
 
     assertThat(snippets(document, "xml"))
         .filteredOn(snippet -> !projects.contains(normalize(snippet)))
@@ -57,7 +57,7 @@ class SnippetsTest {
   @ParameterizedTest
   @MethodSource("documents")
   void everyPropertiesSnippet_inDocument_isPartOfTheExample(String document) throws IOException {
-    String properties = read(SPRING_EXAMPLE + "/src/main/resources/application.properties");
+    String properties = read(SPRING_EXAMPLES, "*/src/main/resources/application.properties");
 
     assertThat(snippets(document, "properties"))
         .filteredOn(snippet -> !properties.contains(normalize(snippet)))
