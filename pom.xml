@@ -63,6 +63,7 @@
     <module>deploy/bom</module>
     <module>spring-boot-starter</module>
     <module>spring-boot-starter/examples/greeter</module>
+    <module>benchmarks/spring</module>
     <module>mvcc</module>
     <module>benchmarks</module>
   </modules>
