@@ -279,8 +279,8 @@ final class DefaultCache<K, V> implements Cache<K, V>, ClientRuntime.Resource {
     }
     if (current == null) {
       outage = new Outage(System.nanoTime(), cause, new CompletableFuture<>());
-    } else if (!wasSynced
-        && Failures.isDenial(cause)) { // probably a wrong setting, so tell the waiters
+    } else if (!wasSynced && Failures.isDenial(cause)) {
+      // That is probably a wrong setting, so those who wait for the first load are told.
       outage = new Outage(current.startNanos(), cause, new CompletableFuture<>());
       current.over().completeExceptionally(cause);
     } else {
