@@ -100,7 +100,7 @@ final class RollbackPrinter {
         plan.getSkippedLeased(),
         includesLeased
             ? "of a lock, which nobody would release."
-            : "with a lease (see --include-leased).");
+            : "with a lease, or of a durable permit (see --include-leased).");
     noteSkipped(plan.getSkippedDenied(), "that you may not write.");
     if (!planned.isEmpty()) {
       printer.note("");

@@ -24,7 +24,6 @@ import io.kvorum.proto.etcd.TxnRequest;
 import io.kvorum.proto.etcd.TxnResponse;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
@@ -63,8 +62,8 @@ final class BackupRollback {
       List<Difference> writes = new ArrayList<>();
       Set<ByteString> deleted = deletedAfter(base, page);
       for (Difference key : page) {
-        boolean isLeasedNow = lease(key.current()) != 0;
-        if (RollbackPlanner.skipsLeased(request, key.key(), lease(key.saved()), isLeasedNow)) {
+        if (RollbackPlanner.skipsLeased(
+            request, key.saved().map(QueueKey::of), key.current().map(QueueKey::of))) {
           add(key, Result.SKIPPED_LEASED);
         } else if (modRevision(key) > base || deleted.contains(key.key())) {
           add(key, Result.CONFLICT);
@@ -169,10 +168,6 @@ final class BackupRollback {
       action.setLastChange(new AdminClient(cluster).show(show).join().getModified());
     }
     report.add(action.build());
-  }
-
-  private static long lease(Optional<StoredKeyValue> version) {
-    return version.map(StoredKeyValue::lease).orElse(0L);
   }
 
   private static long modRevision(Difference key) {

@@ -3,28 +3,25 @@ package io.kvorum.admin.inspect;
 import com.google.protobuf.ByteString;
 import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.LeaseScanner;
-import io.kvorum.mvcc.VersionChain;
 import io.kvorum.proto.admin.LockInfo;
 import io.kvorum.proto.admin.LocksRequest;
 import io.kvorum.proto.admin.LocksResponse;
-import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
+import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the locks, elections, and semaphores under a prefix (spec/admin.md §3.6).
 ///
-/// The store does not record them as such. Each client that holds or waits for one, a *contender*,
-/// has a key `name/ID` that is attached to the lease with that ID. The scan reads the keys of all
-/// leases, and counts those of this form by their *queue*, which is `name/`.
+/// Each client that holds or waits for one, a *contender*, has a key that is named after its lease
+/// ([QueueKey]). The scan reads the keys of all leases, and counts those of this form by their
+/// *queue*, which is `name/`.
 ///
-/// On request, a second pass reads all keys to find *orphans*: keys that look like contenders, but
-/// have no lease. They never expire, so they block the lock until someone deletes them.
+/// On request, a second pass reads all keys to find those that have no lease, and never expire:
+/// durable permits, and *orphans*, which block a lock until someone deletes them.
 ///
 /// The keys of leases arrive in order of lease ID, not of name, so the scan cannot stop when the
 /// response is full. It keeps the names that sort first, and evicts the last one when there are too
@@ -32,20 +29,13 @@ import org.jspecify.annotations.Nullable;
 final class LockScan implements StoreScan<LocksResponse> {
   private static final Comparator<ByteString> ORDER =
       ByteString.unsignedLexicographicalComparator();
-  private static final int HEX_RADIX = 16;
   private static final int NAME_OVERHEAD_BYTES = 128;
-
-  /// The length of a lease ID in a key: up to 16 hexadecimal digits, and a minus sign.
-  private static final int MAX_ID_BYTES = 17;
-
-  /// Matches a key that ends in 12 to 16 hexadecimal digits, as a generated lease ID does.
-  /// Accepting fewer digits would mistake ordinary keys such as `jobs/42` for orphans.
-  private static final Pattern GENERATED_ID = Pattern.compile("(?s).*/(-?[1-9a-f][0-9a-f]{11,15})");
 
   private final LocksRequest request;
   private final LeaseScanner scanner = new LeaseScanner(0);
   private final NavigableMap<ByteString, LockInfo.Builder> locks = new TreeMap<>(ORDER);
   private final ChangedKeys keys = new ChangedKeys();
+  private final QueueResolver resolver = new QueueResolver();
   private boolean hasReadLeases;
 
   private long nameBytes;
@@ -57,35 +47,49 @@ final class LockScan implements StoreScan<LocksResponse> {
     this.request = request;
   }
 
+  /// Keys outside the requested prefix can tell which queue a key within it is in.
   @Override
   public KeyRange range() {
-    return KeyRange.prefix(request.getPrefix());
+    return KeyRange.all();
   }
 
   @Override
   public long retainedBytes() {
     return scanner.retainedBytes()
         + keys.heapBytes()
+        + resolver.retainedBytes()
         + nameBytes
         + (firstOmitted == null ? 0 : firstOmitted.size());
   }
 
   @Override
   public Step<LocksResponse> next(View view) {
+    View requested = view.restrictedTo(List.of(KeyRange.prefix(request.getPrefix())));
+    if (requested.readable().isEmpty()) {
+      throw StoreScan.denied();
+    }
+    resolver.beginStep();
     if (!hasReadLeases) {
       hasReadLeases =
           scanner.advance(
               view.txn(),
               (lease, key) -> {
-                if (view.isReadable(key)) {
-                  queueOf(key, lease.id())
-                      .ifPresent(queue ->
-                          update(queue, lock -> lock.setContenders(lock.getContenders() + 1)));
+                if (requested.isReadable(key) && QueueKey.isNamedAfter(key, lease.id())) {
+                  resolver.lookUp(view.txn(), key).ifPresent(it -> countContender(view, it));
                 }
-                return true;
+                return resolver.hasBudget();
               });
     } else {
-      keys.advance(view, 0, this::countIfOrphan);
+      keys.advance(
+          requested,
+          0,
+          chain -> {
+            chain
+                .current()
+                .filter(put -> put.lease() == 0)
+                .ifPresent(put -> countIfUnleased(view, QueueKey.of(put)));
+            return resolver.hasBudget();
+          });
     }
     if (!hasReadLeases || (request.getFindOrphans() && !keys.isDone())) {
       return new Step<>(Optional.empty(), false);
@@ -97,25 +101,18 @@ final class LockScan implements StoreScan<LocksResponse> {
     return new Step<>(Optional.of(response.build()), true);
   }
 
-  private boolean countIfOrphan(VersionChain chain) {
-    if (chain.current().filter(key -> key.lease() == 0 && key.valueSize() == 0).isPresent()) {
-      ByteString key = chain.key();
-      ByteString end = key.substring(Math.max(0, key.size() - MAX_ID_BYTES - 1));
-      Matcher id = GENERATED_ID.matcher(end.toString(StandardCharsets.ISO_8859_1));
-      if (id.matches()) {
-        ByteString queue = key.substring(0, key.size() - id.group(1).length());
-        update(queue, lock -> lock.setOrphans(lock.getOrphans() + 1));
-      }
-    }
-    return true;
+  private void countContender(View view, QueueKey key) {
+    update(resolver.queueOf(view, key), lock -> lock.setContenders(lock.getContenders() + 1));
   }
 
-  /// Returns `name/` if the key is `name/<lease>`. Like Go's `%x`, a negative ID has a minus sign.
-  static Optional<ByteString> queueOf(ByteString key, long lease) {
-    ByteString suffix = ByteString.copyFromUtf8("/" + Long.toString(lease, HEX_RADIX));
-    return key.endsWith(suffix)
-        ? Optional.of(key.substring(0, key.size() - suffix.size() + 1))
-        : Optional.empty();
+  private void countIfUnleased(View view, QueueKey key) {
+    if (key.isOrphan()) {
+      update(key.parent(), lock -> lock.setOrphans(lock.getOrphans() + 1));
+    } else if (key.isDurablePermit()
+        && view.isReadable(KeyRange.prefix(key.grandparent()))
+        && resolver.profile(view.txn(), key.grandparent()).hasDurablePermits()) {
+      update(key.grandparent(), lock -> lock.setDurablePermits(lock.getDurablePermits() + 1));
+    }
   }
 
   private void update(ByteString queue, Consumer<LockInfo.Builder> count) {

@@ -128,7 +128,7 @@ final class RollbackPlanner {
 
     long lease = lease(target) != 0 && txn.hasLease(lease(target)) ? lease(target) : 0;
     Result result;
-    if (skipsLeased(request, key.key(), lease(target), lease(base) != 0)) {
+    if (skipsLeased(request, target.map(QueueKey::of), base.map(QueueKey::of))) {
       result = Result.SKIPPED_LEASED;
     } else if (!mayWrite(key.key(), txn) || (lease != 0 && !mayAttachTo(lease, txn))) {
       result = Result.SKIPPED_DENIED;
@@ -154,11 +154,21 @@ final class RollbackPlanner {
   /// at the target or the base. With `include_leased`, it is only a key that was a lock's contender
   /// at the target: its former owner would not know that it is back, and so would never release the
   /// lock.
+  ///
+  /// The same goes for a durable permit, which has no lease. It is skipped only by default, because
+  /// ordinary data can look like one, and must remain recoverable.
   static boolean skipsLeased(
-      RollbackRequest request, ByteString key, long targetLease, boolean isLeasedNow) {
+      RollbackRequest request, Optional<QueueKey> target, Optional<QueueKey> base) {
     return request.getIncludeLeased()
-        ? targetLease != 0 && LockScan.queueOf(key, targetLease).isPresent()
-        : targetLease != 0 || isLeasedNow;
+        ? target.filter(it -> QueueKey.isNamedAfter(it.key(), it.kv().lease())).isPresent()
+        : target
+            .filter(RollbackPlanner::hasOwner)
+            .or(() -> base.filter(RollbackPlanner::hasOwner))
+            .isPresent();
+  }
+
+  private static boolean hasOwner(QueueKey key) {
+    return key.kv().lease() != 0 || key.isDurablePermit();
   }
 
   static Kind kind(Optional<?> target, Optional<?> base) {

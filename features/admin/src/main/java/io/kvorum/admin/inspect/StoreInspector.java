@@ -148,7 +148,10 @@ public final class StoreInspector {
   }
 
   public void locks(LocksRequest request, StreamObserver<LocksResponse> observer) {
-    start(() -> new LockScan(request), observer, LocksResponse.getDefaultInstance());
+    start(
+        () -> request.getQueue().isEmpty() ? new LockScan(request) : new QueueScan(request),
+        observer,
+        LocksResponse.getDefaultInstance());
   }
 
   public void history(HistoryRequest request, StreamObserver<HistoryResponse> observer) {

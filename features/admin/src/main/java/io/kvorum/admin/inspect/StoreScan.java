@@ -7,6 +7,9 @@ import io.kvorum.mvcc.KeyRange;
 import io.kvorum.mvcc.ReadTxn;
 import io.kvorum.mvcc.rocks.KeyUsage;
 import io.kvorum.proto.etcd.ResponseHeader;
+import io.kvorum.replica.command.AuthError;
+import io.kvorum.replica.command.Rejection;
+import io.kvorum.server.pipeline.GrpcErrors;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -63,6 +66,12 @@ interface StoreScan<T> {
     return Status.INVALID_ARGUMENT.withDescription("kvorum: " + problem).asRuntimeException();
   }
 
+  /// Returns the error for a caller who may not read the keys that it has asked about.
+  static StatusRuntimeException denied() {
+    return GrpcErrors.toStatus(new Rejection.Auth(AuthError.PERMISSION_DENIED))
+        .asRuntimeException();
+  }
+
   /// The state that one step reads. It is valid only during that step.
   ///
   /// @param readable the parts of the scan's range that the caller may currently read, in key order
@@ -75,6 +84,11 @@ interface StoreScan<T> {
       long targetBytes) {
     boolean isReadable(ByteString key) {
       return readable.stream().anyMatch(part -> part.contains(key));
+    }
+
+    /// Returns whether all of a range is readable.
+    boolean isReadable(KeyRange range) {
+      return readable.stream().anyMatch(part -> part.intersect(range).equals(range));
     }
 
     /// Returns a view in which only the keys of these ranges are readable.

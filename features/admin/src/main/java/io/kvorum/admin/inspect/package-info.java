@@ -6,6 +6,8 @@
 ///
 /// - Listing: [ListScan] fills one [ChildPage] at a time with the children of a [Directory].
 ///   [HistoricalListing] does so for an earlier revision.
+/// - Locks: [LockScan] finds the queues, and [QueueScan] tells who holds one. [QueueKey] has the
+///   layouts of their keys.
 /// - History and diff: [HistoryScan] and [DiffScan] read the past versions of a [Selection].
 ///   [RevisionResolver] finds the revision for a time.
 /// - Rollback: [RollbackScan] has [RollbackPlanner] decide what to do with each key, and submits

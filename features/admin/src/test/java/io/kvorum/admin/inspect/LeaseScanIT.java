@@ -4,6 +4,7 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 import static io.kvorum.proto.auth.Permission.Type.READ;
 import static io.kvorum.replica.auth.AuthRecords.allow;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.kvorum.admin.AdminFeature;
@@ -12,6 +13,7 @@ import io.kvorum.proto.admin.AdminGrpc;
 import io.kvorum.proto.admin.LeaseInfo;
 import io.kvorum.proto.admin.LeasesRequest;
 import io.kvorum.proto.admin.LeasesResponse;
+import io.kvorum.proto.admin.LockQueue;
 import io.kvorum.proto.admin.LocksRequest;
 import io.kvorum.proto.admin.LocksResponse;
 import io.kvorum.replica.auth.AuthRecords;
@@ -81,6 +83,21 @@ class LeaseScanIT {
     return admin().locks(request.build()).getLocksList().stream()
         .map(lock -> lock.getPrefix().toStringUtf8() + " " + lock.getContenders())
         .toList();
+  }
+
+  private LockQueue queue(String prefix, int keyLimit) {
+    LocksRequest.Builder request = LocksRequest.newBuilder().setQueue(copyFromUtf8(prefix));
+    return admin().locks(request.setKeyLimit(keyLimit).build()).getQueue();
+  }
+
+  private List<String> entries(String prefix) {
+    return queue(prefix, 0).getEntriesList().stream()
+        .map(entry -> entry.getKey().toStringUtf8() + " " + entry.getState())
+        .toList();
+  }
+
+  private void put(String key, String value, long lease) {
+    fixture.write(txn -> txn.put(copyFromUtf8(key), copyFromUtf8(value), lease));
   }
 
   private static String[] manyKeys() {
@@ -163,6 +180,64 @@ class LeaseScanIT {
     assertThat(locks(LocksRequest.newBuilder())).containsExactly("app/jobs/ 3", "leader/ 1");
     user = "alice";
     assertThat(locks(LocksRequest.newBuilder())).containsExactly("app/jobs/ 3");
+  }
+
+  @Test
+  void dataUnderALock_described_castsDoubtOnlyIfItIsOlderThanTheHolder() {
+    fixture.put("a/config", "x");
+    fixture.lease(1, "a/1", "b/1");
+    fixture.lease(2, "a/2", "b/nested/2");
+
+    assertThat(entries("a/"))
+        .containsExactly("a/config OTHER", "a/1 HOLDER_OR_BLOCKED", "a/2 WAITING");
+    assertThat(entries("b/")).containsExactly("b/1 HOLDER");
+  }
+
+  @Test
+  void candidatesWithTheSameNumber_leaderUpdatesItsValue_areAnElection() {
+    fixture.lease(1);
+    put("e/1", "8080", 1);
+    put("e/1-1", "8080", 1);
+    assertThat(entries("e/")).containsExactly("e/1 HOLDER", "e/1-1 HOLDER_IF_SEMAPHORE");
+
+    put("e/1", "8080", 1);
+
+    assertThat(entries("e/")).containsExactly("e/1 HOLDER", "e/1-1 WAITING");
+  }
+
+  @Test
+  void waiterForADurablePermit_selectedByItsOwnPrefix_leadsToTheSemaphoreIfThatIsReadable() {
+    fixture.apply(
+        new AuthRecords().withRole("own", allow(READ, "s/b/", "s/b0")).withUser("bob", "own")
+            ::store);
+    fixture.lease(1);
+    fixture.put("s/a/694d71ddacfda227", "1");
+    put("s/b/1", "1", 1);
+    LocksRequest.Builder request = LocksRequest.newBuilder().setPrefix(copyFromUtf8("s/b"));
+
+    assertThat(locks(request)).containsExactly("s/ 1");
+    assertThat(entries("s/b/")).containsExactly("s/a/694d71ddacfda227 HOLDER", "s/b/1 WAITING");
+    user = "bob";
+    assertThat(locks(request)).containsExactly("s/b/ 1");
+    assertThat(entries("s/b/")).containsExactly("s/b/1 HOLDER_OR_WAITER");
+    assertThatThrownBy(() -> entries("s/")).hasMessageContaining("permission denied");
+    assertThatThrownBy(() -> locks(request.setPrefix(copyFromUtf8("t"))))
+        .hasMessageContaining("permission denied");
+  }
+
+  @Test
+  void moreContendersThanOneStepReads_described_areEachCountedOnce() {
+    fixture.lease(9, "q/9");
+    fixture.lease(
+        1, IntStream.range(0, 5_000).mapToObj("q/1-%d"::formatted).toArray(String[]::new));
+
+    LockQueue queue = queue("q/", 2);
+
+    assertThat(queue.getEntries(0).getKey().toStringUtf8()).isEqualTo("q/9");
+    assertThat(queue.getWaiters()).isEqualTo(5_000);
+    assertThat(queue.getOmitted()).isEqualTo(4_999);
+    assertThat(queue("q/", 0).getEntriesCount()).isBetween(1_000, 2_000);
+    assertThat(locks(LocksRequest.newBuilder())).containsExactly("q/ 5001");
   }
 
   @Test

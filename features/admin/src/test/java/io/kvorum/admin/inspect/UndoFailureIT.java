@@ -141,12 +141,27 @@ class UndoFailureIT {
 
   @Test
   void lockKey_rolledBackWithLeasedKeys_isSkipped() {
-    long target = onApplyThread(() -> server.lease(0x7a, "p/7a"));
+    long target = onApplyThread(() -> server.lease(0x7a, "p/7a", "p/7a-2"));
     write(txn -> txn.deleteRange(KeyRange.all()));
 
     var responses = client.rollback(rollbackOf("p/", target).setIncludeLeased(true));
 
-    assertThat(actions(responses)).containsExactly("p/7a RESTORE SKIPPED_LEASED");
+    assertThat(actions(responses))
+        .containsExactly("p/7a RESTORE SKIPPED_LEASED", "p/7a-2 RESTORE SKIPPED_LEASED");
+  }
+
+  @Test
+  void releasedDurablePermit_rolledBack_isRestoredOnlyWithLeasedKeys() {
+    String key = "p/replica-1/694d71ddacfda227";
+    put(key, "1");
+    put(key, "1");
+    long target = server.store.currentRevision();
+    write(txn -> txn.deleteRange(KeyRange.all()));
+
+    assertThat(actions(client.rollback(rollbackOf("p/", target))))
+        .containsExactly(key + " RESTORE SKIPPED_LEASED");
+    assertThat(actions(client.rollback(rollbackOf("p/", target).setIncludeLeased(true))))
+        .containsExactly(key + " RESTORE APPLIED");
   }
 
   @Test
