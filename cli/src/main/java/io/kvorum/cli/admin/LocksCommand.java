@@ -2,27 +2,27 @@ package io.kvorum.cli.admin;
 
 import static io.kvorum.cli.command.Rpcs.await;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.kvorum.cli.command.CommandContext;
 import io.kvorum.cli.command.CommandException;
-import io.kvorum.client.core.Get;
-import io.kvorum.client.core.RequestRange;
+import io.kvorum.cli.command.ExitCode;
 import io.kvorum.client.core.RpcException;
 import io.kvorum.proto.admin.LockInfo;
+import io.kvorum.proto.admin.LockQueue;
 import io.kvorum.proto.admin.LocksRequest;
 import io.kvorum.proto.admin.LocksResponse;
-import io.kvorum.proto.admin.ShowRequest;
-import io.kvorum.proto.admin.ShowResponse;
-import io.kvorum.proto.etcd.RangeRequest.SortOrder;
-import io.kvorum.proto.etcd.RangeRequest.SortTarget;
-import io.kvorum.proto.etcd.RangeResponse;
+import io.kvorum.proto.admin.QueueEntry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/// The admin API returns only the names of locks, so this command reads each queue with a range.
-@Command(name = "locks", description = "List locks and elections, with their holders and queues.")
+/// Lists the names of the locks, and then asks for the queue of each.
+@Command(
+    name = "locks",
+    description = "List locks, elections, and semaphores, with their holders and queues.")
 final class LocksCommand implements Runnable {
   private final CommandContext context;
 
@@ -53,8 +53,10 @@ final class LocksCommand implements Runnable {
       request.setLimit(limit == 0 ? 0 : limit - listed);
       LocksResponse page = await(session.admin().locks(request.build()));
       session.printer().print(page, _ -> {});
-      page.getLocksList().forEach(lock -> printQueue(session, table, lock));
+      List<String> notes = new ArrayList<>();
+      page.getLocksList().forEach(lock -> printQueue(session, table, lock, notes));
       table.flush();
+      notes.forEach(context::warn);
       for (LockInfo lock : page.getLocksList()) {
         if (lock.getOrphans() > 0) {
           context.warn(
@@ -74,46 +76,75 @@ final class LocksCommand implements Runnable {
     }
   }
 
-  private void printQueue(AdminSession session, TextTable table, LockInfo lock) {
-    String name = Escaping.key(lock.getPrefix());
-    Get oldestFirst =
-        Get.of(RequestRange.prefix(lock.getPrefix()))
-            .sorted(SortTarget.CREATE, SortOrder.ASCEND)
-            .keysOnly()
-            .limit(keyLimit);
+  private void printQueue(
+      AdminSession session, TextTable table, LockInfo lock, List<String> notes) {
+    LocksRequest request =
+        LocksRequest.newBuilder().setQueue(lock.getPrefix()).setKeyLimit(keyLimit).build();
     try {
-      session
-          .printer()
-          .print(
-              await(session.client().kv().get(oldestFirst)),
-              queue -> add(session, table, name, queue));
+      LocksResponse response = await(session.admin().locks(request));
+      if (!response.hasQueue()) {
+        throw new CommandException(
+            ExitCode.UNSUPPORTED, "the member is too old to tell who holds a lock; upgrade it");
+      }
+      session.printer().print(response, _ -> add(table, response.getQueue(), notes));
     } catch (RpcException e) {
       if (e.code() != Status.Code.PERMISSION_DENIED) {
         throw e;
       }
-      context.warn("The queue of " + name + " is missing, because you may not read all of it.");
+      notes.add(
+          "The queue of %s is missing, because you may not read all of it."
+              .formatted(Escaping.key(lock.getPrefix())));
     }
   }
 
-  private static void add(AdminSession session, TextTable table, String name, RangeResponse queue) {
-    for (int i = 0; i < queue.getKvsCount(); i++) {
-      ByteString key = queue.getKvs(i).getKey();
-      ShowResponse shown =
-          await(session.admin().show(ShowRequest.newBuilder().setKey(key).build()));
+  private static void add(TextTable table, LockQueue queue, List<String> notes) {
+    String name = Escaping.key(queue.getPrefix());
+    for (QueueEntry entry : queue.getEntriesList()) {
       table.add(
           name,
-          (i == 0 ? "holder" : Humanize.number(i))
-              + (shown.hasVersion() && shown.getVersion().getLease() == 0 ? " (no lease)" : ""),
-          queue.getKvs(i).getCreateRevision(),
-          Escaping.key(key),
-          Humanize.name(shown.getModified().getPrincipal()));
+          position(entry),
+          entry.getCreateRevision(),
+          Escaping.key(entry.getKey()),
+          Humanize.name(entry.getModified().getPrincipal()));
     }
-    if (queue.getMore()) {
-      table.add(
-          name,
-          "("
-              + Humanize.number(queue.getCount() - queue.getKvsCount())
-              + " more; see --key-limit)");
+    if (queue.getOmitted() > 0) {
+      table.add(name, "(" + Humanize.number(queue.getOmitted()) + " more; see --key-limit)");
     }
+    queue.getEntriesList().stream()
+        .map(QueueEntry::getState)
+        .distinct()
+        .forEach(state -> explain(state, name, queue.getPermits()).ifPresent(notes::add));
+  }
+
+  private static String position(QueueEntry entry) {
+    String durable = entry.getLease() == 0 ? " (durable)" : "";
+    return switch (entry.getState()) {
+      case WAITING -> Humanize.number(entry.getPosition()) + durable;
+      case HOLDER -> "holder" + durable;
+      case HOLDER_IF_SEMAPHORE -> "holder if semaphore";
+      case HOLDER_OR_BLOCKED -> "holder or blocked";
+      case HOLDER_OR_WAITER -> "holder or waiter";
+      case ORPHAN -> "(no lease)";
+      case OTHER -> "(not a contender)";
+      case UNRECOGNIZED -> "(unknown)";
+    };
+  }
+
+  private static Optional<String> explain(QueueEntry.State state, String name, long permits) {
+    return switch (state) {
+      case HOLDER_IF_SEMAPHORE ->
+          Optional.of(
+              "%s looks like a semaphore with %s, because that number is the value of each key. If it is an election, only the first key leads."
+                  .formatted(name, Humanize.count(permits, "permit")));
+      case HOLDER_OR_BLOCKED ->
+          Optional.of(
+              "%s has a key that is older than its first contender. The Java client ignores that key, but other clients wait until it is deleted."
+                  .formatted(name));
+      case HOLDER_OR_WAITER ->
+          Optional.of(
+              "The key under %s either holds it, or waits for a durable permit of its parent."
+                  .formatted(name));
+      case WAITING, HOLDER, ORPHAN, OTHER, UNRECOGNIZED -> Optional.empty();
+    };
   }
 }

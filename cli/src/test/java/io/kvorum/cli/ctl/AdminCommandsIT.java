@@ -175,7 +175,7 @@ class AdminCommandsIT {
             "/locks/b/ holder /locks/b/2a -");
     assertThat(output("locks /locks/ -w json"))
         .hasLineCount(3)
-        .containsSubsequence("\"contenders\":\"3\"", "\"count\":\"3\"", "\"count\":\"1\"");
+        .containsSubsequence("\"contenders\":\"3\"", "\"waiters\":\"2\"", "\"holders\":\"1\"");
     assertThat(ctl.run("locks /locks/ --limit 1").stderr()).contains("more locks");
   }
 
