@@ -33,6 +33,16 @@ async function grant(cluster, id, options = { agent: false }) {
   return /** @type {{ ID: string }} */ (await json(response)).ID;
 }
 
+/**
+ * Writes the key twice, because a client first attaches it to a lease, and then detaches it.
+ *
+ * @type {(cluster: Cluster, holder: string, permits: number) => Promise<void>}
+ */
+async function putDurablePermit(cluster, holder, permits) {
+  await cluster.put(`${holder}/694d8147df1dc4c8`, String(permits));
+  await cluster.put(`${holder}/694d8147df1dc4c8`, String(permits));
+}
+
 /** @param {Page} page */
 const confirmRevoke = (page) =>
   page.getByRole("dialog").getByRole("button", { name: "Revoke" }).click();
@@ -118,14 +128,14 @@ test("elections and semaphores are told apart, with their holders", async ({
     await cluster.put(`exports/${id}`, "2", { lease });
     await cluster.put(hostileKey("z", `/${id}`), `<b>node-${id}</b>`, { lease });
   }
-  await cluster.put("restarts/replica-1/9", "1"); // a durable permit
+  await putDurablePermit(cluster, "restarts/replica-1", 1);
   await cluster.put("restarts/replica-2/1", "1", { lease: "1" });
   await cluster.put("restarts/replica-3/2", "1", { lease: "2" });
 
   await ui.open("leases");
 
   await expect(rows(page, "Queues by name")).toHaveText([
-    "exportsSemaphore2 of 2 permits taken1",
+    "exportsSemaphore or electionIf a semaphore, 2 of 2 permits taken1",
     "restartsSemaphore1 of 1 permit taken2",
     `z${HOSTILE_TEXT}Election<b>node-1</b>2`,
   ]);
@@ -144,6 +154,64 @@ test("elections and semaphores are told apart, with their holders", async ({
     /replica-2/,
     /^Waiting #2replica-3/,
   ]);
+});
+
+test("a durable semaphore shows its holder, however its waiters are named", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const lease = await grant(cluster, 0x1an);
+  await putDurablePermit(cluster, "alone/replica-9", 1);
+  await putDurablePermit(cluster, "restarts/replica-1", 1);
+  await cluster.put("restarts/replica-2/1a", "1", { lease });
+  await cluster.put("restarts/replica-2/1a-1", "1", { lease });
+
+  await ui.open("leases");
+
+  await expect(rows(page, "Queues by name")).toHaveText(["restartsSemaphore1 of 1 permit taken2"]);
+  await page.getByRole("link", { name: "restarts", exact: true }).click();
+  await expect(rows(page, "Contenders")).toHaveText([
+    /^Holderreplica-1/,
+    /^Waiting #1replica-2\/1a/,
+    /^Waiting #2replica-2\/1a-1/,
+  ]);
+  await page.goBack();
+  await page.getByRole("button", { name: "Find keys without a lease" }).click();
+  await expect(
+    page.getByRole("list", { name: "durable permits" }).getByRole("listitem"),
+  ).toHaveText(["alone: 1 permit", "restarts: 1 permit"]);
+  await expectAccessible(page);
+  await page.getByRole("link", { name: "alone" }).click();
+  await expect(rows(page, "Contenders")).toHaveText([/^Holderreplica-9/]);
+});
+
+test("a queue whose keys are ambiguous claims no more than they show", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const lease = await grant(cluster, 0x1an);
+  await cluster.put("blocked/config", "x");
+  await cluster.put("blocked/1a", "", { lease });
+  for (const [i, value] of ["3", "3", "4"].entries()) {
+    await cluster.put(`numbered/1a-${i}`, value, { lease });
+  }
+  await cluster.put("port/1a", "8080", { lease });
+
+  await ui.open("leases");
+
+  await expect(rows(page, "Queues by name")).toHaveText([
+    "blockedLockUncertain0",
+    "numberedElection32",
+    "portSemaphore or election1a0",
+  ]);
+  await page.getByRole("link", { name: "blocked", exact: true }).click();
+  await expect(rows(page, "Contenders")).toHaveText([/^Not a contender/, /^Holder or blocked/]);
+  await expect(page.getByText("other clients wait until it is deleted")).toBeVisible();
+  await expectAccessible(page);
+  await expectFitsPhone(page);
+  await saveScreenshots(page, "lock-uncertain");
 });
 
 test("a lease counts down, lists some of its keys, and is revoked only after asking", async ({
@@ -221,7 +289,7 @@ test("a lock names its holder, and an orphaned key can be found and deleted", as
   await expect(rows(page, "Queues by name")).toHaveText([/locks\/heldLockalice · 1/]);
   await expect(rows(page, "Leases by ID")).toHaveText([/alice/]);
 
-  await page.getByRole("button", { name: "Find orphaned keys" }).click();
+  await page.getByRole("button", { name: "Find keys without a lease" }).click();
   await expect(page.getByRole("list", { name: "orphaned keys" })).toHaveText("locks/stuck: 1 key");
   await expectAccessible(page);
   await saveScreenshots(page, "orphans");
@@ -239,7 +307,7 @@ test("more contenders, keys, and orphans than are shown at first lead to the res
   cluster,
 }) => {
   const lease = await grant(cluster, 1n);
-  await cluster.putMany(27, (i) => `queue/${i}`, { lease });
+  await cluster.putMany(27, (i) => `queue/1-${i}`, { lease });
   await cluster.putMany(80, (i) => `other/${i}`, { lease });
   // Their names do not fit in one response.
   await cluster.putMany(22, (i) => `stuck/${i}${"x".repeat(20_000)}/694d8147df1dc4c8`);
@@ -250,7 +318,7 @@ test("more contenders, keys, and orphans than are shown at first lead to the res
   await expect(rows(page, "Contenders")).toHaveCount(27);
 
   await ui.open("leases");
-  await page.getByRole("button", { name: "Find orphaned keys" }).click();
+  await page.getByRole("button", { name: "Find keys without a lease" }).click();
   await more.click();
   await expect(page.getByRole("list", { name: "orphaned keys" }).getByRole("link")).toHaveCount(22);
 

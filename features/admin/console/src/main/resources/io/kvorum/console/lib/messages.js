@@ -36,7 +36,9 @@
 
 /** @typedef {{ id: Int64, granted_ttl_seconds: Int64, key_count?: Int64, keys?: Base64[], has_other_keys?: boolean, holder?: string }} LeaseInfo */
 /** @typedef {{ header: Header, leases?: LeaseInfo[], next_id?: Int64 }} LeasesResponse */
-/** @typedef {{ header: Header, locks?: { prefix: Base64, contenders?: Int64, orphans?: Int64 }[], next?: Base64 }} LocksResponse */
+/** @typedef {{ key: Base64, state?: "HOLDER" | "HOLDER_IF_SEMAPHORE" | "HOLDER_OR_BLOCKED" | "HOLDER_OR_WAITER" | "ORPHAN" | "OTHER", position?: Int64, create_revision: Int64, lease?: Int64, modified?: RevisionInfo }} QueueEntry */
+/** @typedef {{ prefix: Base64, kind?: "ELECTION" | "SEMAPHORE" | "SEMAPHORE_OR_ELECTION", permits: Int64, holders?: Int64, waiters?: Int64, entries?: QueueEntry[], omitted?: Int64 }} LockQueue */
+/** @typedef {{ header: Header, locks?: { prefix: Base64, contenders?: Int64, orphans?: Int64, durable_permits?: Int64 }[], next?: Base64, queue?: LockQueue }} LocksResponse */
 
 // Load and clients
 

@@ -72,7 +72,7 @@ function Details({
       : []),
   ];
   const queueLink = (/** @type {Bytes} */ key) =>
-    key.endsWith(`/${formatId(id)}`) &&
+    new RegExp(`/${formatId(id)}(-\\d+)?$`).test(key) &&
     html`<a href=${href("leases", { queue: parentPrefix(key) })}>Show queue</a>`;
   const columns = [
     { title: "Key", fill: true, cell: keyLink },

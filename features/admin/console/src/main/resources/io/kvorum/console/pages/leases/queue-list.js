@@ -5,7 +5,7 @@ import { Async, Empty } from "../../components/states.js";
 import { Table } from "../../components/table.js";
 import { call } from "../../lib/api.js";
 import { fromBase64, toBase64 } from "../../lib/bytes.js";
-import { formatCount, plural } from "../../lib/format.js";
+import { formatCount } from "../../lib/format.js";
 import { usePoll } from "../../lib/poll.js";
 import { href } from "../../lib/router.js";
 import { html, useState } from "../../vendor/preact.js";
@@ -13,7 +13,7 @@ import { clientLink, useLeaseClients } from "./lease-clients.js";
 import { SCAN_TIMEOUT_MILLIS } from "./leases.js";
 import { holderName, keyLink, leaseLink, Pager } from "./links.js";
 import { Orphans } from "./orphans.js";
-import { holderCount, isOrphan, previewQueue, queueName } from "./queues.js";
+import { permitsTaken, previewQueue, queueName } from "./queues.js";
 
 /** @import { Bytes } from "../../lib/bytes.js" */
 /** @import { ClientOf } from "./lease-clients.js" */
@@ -45,7 +45,7 @@ const columnsOf = (clientOf) => [
   {
     title: "Waiting",
     numeric: true,
-    cell: ({ queue }) => queue && formatCount(queue.length - holderCount(queue)),
+    cell: ({ queue }) => queue && formatCount(queue.waiters),
   },
 ];
 
@@ -61,11 +61,11 @@ export function QueueList({ prefix, start = "" }) {
     },
   );
   const clientOf = useLeaseClients(
-    query.data?.rows.map(({ queue }) => queue?.front[0]?.lease) ?? [],
+    query.data?.rows.map(({ queue }) => firstOf(queue)?.lease) ?? [],
   );
   const [searches, setSearches] = useState(0);
   const actions = html`
-    <${Button} small onClick=${() => setSearches(searches + 1)}>Find orphaned keys<//>
+    <${Button} small onClick=${() => setSearches(searches + 1)}>Find keys without a lease<//>
     <${Pager} param="queues" next=${query.data?.next} />
   `;
   return html`
@@ -90,7 +90,7 @@ async function loadPage(prefix, start, previous, signal) {
       return { prefix: queue?.prefix ?? fromBase64(lock.prefix), queue };
     }),
   );
-  // Several names can turn out to be one semaphore.
+  // Several names can have turned out to be one semaphore since they were listed.
   const distinct = new Map(rows.map((row) => [row.prefix, row]));
   return {
     rows: [...distinct.values()].filter(({ queue }) => queue?.length !== 0),
@@ -102,17 +102,25 @@ async function loadPage(prefix, start, previous, signal) {
 function tableOf({ rows }, clientOf) {
   return rows.length > 0
     ? html`<${Table} label="Queues by name" columns=${columnsOf(clientOf)} rows=${rows} rowKey=${(/** @type {Row} */ row) => row.prefix} />`
-    : html`<${Empty} icon="lock" title="No locks">Locks, elections, and semaphores appear here while a session holds them.<//>`;
+    : html`<${Empty} icon="lock" title="No locks">Locks, elections, and semaphores appear here while a session holds or waits for them.<//>`;
+}
+
+/** @param {Queue} [queue] */
+function firstOf(queue) {
+  return queue?.front.find(({ state }) => state !== "OTHER");
 }
 
 /** @type {(queue: Queue, clientOf: ClientOf) => import("preact").ComponentChildren} */
 function holderOf(queue, clientOf) {
-  const [first] = queue.front;
-  if (queue.kind === "Semaphore") {
-    return `${formatCount(holderCount(queue))} of ${plural(queue.permits, "permit")} taken`;
+  const first = firstOf(queue);
+  if (!first || permitsTaken(queue)) {
+    return permitsTaken(queue);
   }
-  if (!first || isOrphan(queue, first)) {
-    return first && html`<${Badge} tone="danger">Orphaned key<//>`;
+  if (first.state === "ORPHAN") {
+    return html`<${Badge} tone="danger">Orphaned key<//>`;
+  }
+  if (first.state !== "HOLDER") {
+    return html`<${Badge} tone="warning">Uncertain<//>`;
   }
   const name = holderName(first.modified?.principal);
   const client = clientOf(first.lease);

@@ -4,7 +4,7 @@ import { Author, Time } from "../../components/revision.js";
 import { ShowMore, useLimit } from "../../components/show-more.js";
 import { Async, Empty } from "../../components/states.js";
 import { Table } from "../../components/table.js";
-import { formatCount, plural } from "../../lib/format.js";
+import { formatCount } from "../../lib/format.js";
 import { usePoll } from "../../lib/poll.js";
 import { href } from "../../lib/router.js";
 import { html } from "../../vendor/preact.js";
@@ -13,13 +13,13 @@ import { Countdown } from "./countdown.js";
 import { clientLink, useLeaseClients } from "./lease-clients.js";
 import { readTtl } from "./leases.js";
 import { BackLink, leaseLink } from "./links.js";
-import { enclosingSemaphore, holderCount, isOrphan, loadQueue, queueName } from "./queues.js";
+import { loadQueue, permitsTaken, queueName } from "./queues.js";
 import { RevokeButton } from "./revoke.js";
 
 /** @import { Bytes } from "../../lib/bytes.js" */
 /** @import { Contender, Queue } from "./queues.js" */
 
-/** @typedef {Contender & { position: number, ttl?: import("./leases.js").Ttl }} Row */
+/** @typedef {Contender & { ttl?: import("./leases.js").Ttl }} Row */
 /** @typedef {Queue & { rows: Row[] }} TimedQueue */
 
 const LISTED_CONTENDERS = 25;
@@ -28,7 +28,16 @@ const INTERVAL_MILLIS = 2000;
 const HOW_RECOGNIZED = {
   Lock: "This looks like a lock, because the values are empty.",
   Election: "This looks like an election, because the keys have values.",
-  Semaphore: "This looks like a semaphore, because every value is the same number.",
+  Semaphore: "This looks like a semaphore, because some keys are durable permits or wait for one.",
+  "Semaphore or election":
+    "Every value is the same number. That is a semaphore's number of permits, unless the candidates of an election have all chosen it.",
+};
+
+/** @type {Partial<Record<Contender["state"], string>>} */
+const WHY_UNCERTAIN = {
+  HOLDER_OR_BLOCKED:
+    "The Java client ignores an older key that is not a contender, but other clients wait until it is deleted.",
+  HOLDER_OR_WAITER: "The key could instead be waiting for a durable permit of its parent.",
 };
 
 /** @param {{ prefix: Bytes }} props */
@@ -57,33 +66,48 @@ export function QueueView({ prefix }) {
       <${Async} query=${query} denied="To see a queue, you must be allowed to read all of its keys.">${tableOf}<//>
       ${queue && html`<${ShowMore} shown=${queue.front.length} total=${queue.length} noun="contender" onMore=${showMore} />`}
     <//>
-    ${queue && html`<p class="hint">The oldest key comes first. ${HOW_RECOGNIZED[queue.kind]}</p>`}
+    ${queue && html`<p class="hint">The oldest key comes first. ${HOW_RECOGNIZED[queue.kind]} ${queue.front.map(({ state }) => WHY_UNCERTAIN[state])}</p>`}
   `;
 }
 
 /** @type {(prefix: Bytes, limit: number, previous: Row[], signal: AbortSignal) => Promise<TimedQueue>} */
 async function load(prefix, limit, previous, signal) {
-  const named = await loadQueue(prefix, limit, previous, signal);
-  const outer = await enclosingSemaphore(named, previous, signal);
-  const queue = outer ? await loadQueue(outer.prefix, limit, previous, signal) : named;
-  const rows = queue.front.map(async (contender, i) => {
+  const queue = await loadQueue(prefix, limit, previous, signal);
+  const rows = queue.front.map(async (contender) => {
     const { lease } = contender;
     const ttl = lease
       ? await readTtl(lease, previous.find((row) => row.lease === lease)?.ttl, signal)
       : undefined;
-    return { ...contender, position: i + 1, ttl };
+    return { ...contender, ttl };
   });
   return { ...queue, rows: await Promise.all(rows) };
 }
 
 /** @param {Queue} queue */
 function summaryOf(queue) {
-  const holders = holderCount(queue);
-  const permits =
-    queue.kind === "Semaphore"
-      ? `${formatCount(holders)} of ${plural(queue.permits, "permit")} taken, `
-      : "";
-  return `${permits}${formatCount(queue.length - holders)} waiting`;
+  const taken = permitsTaken(queue);
+  return `${taken && `${taken}, `}${formatCount(queue.waiters)} waiting`;
+}
+
+/** @type {(row: Row, kind: Queue["kind"]) => import("preact").ComponentChildren} */
+function stateOf({ state, position }, kind) {
+  const holder = kind === "Election" ? "Leader" : "Holder";
+  switch (state) {
+    case "WAITING":
+      return html`<${Badge}>Waiting #${position}<//>`;
+    case "HOLDER":
+      return html`<${Badge} tone="ok">${holder}<//>`;
+    case "HOLDER_IF_SEMAPHORE":
+      return html`<${Badge} tone="info">Holder if semaphore<//>`;
+    case "HOLDER_OR_BLOCKED":
+      return html`<${Badge} tone="warning">${holder} or blocked<//>`;
+    case "HOLDER_OR_WAITER":
+      return html`<${Badge} tone="warning">Holder or waiter<//>`;
+    case "ORPHAN":
+      return html`<${Badge} tone="danger">Orphaned<//>`;
+    case "OTHER":
+      return html`<${Badge}>Not a contender<//>`;
+  }
 }
 
 /**
@@ -92,20 +116,15 @@ function summaryOf(queue) {
  * @param {() => void} onRevoked
  * @returns {import("../../components/table.js").Column<Row>[]}
  */
-function columnsOf({ prefix, kind, permits }, clientOf, onRevoked) {
-  const holding = html`<${Badge} tone="ok">${kind === "Election" ? "Leader" : "Holder"}<//>`;
+function columnsOf({ prefix, kind }, clientOf, onRevoked) {
   return [
-    {
-      title: "State",
-      cell: ({ position }) =>
-        position <= permits ? holding : html`<${Badge}>Waiting #${position - permits}<//>`,
-    },
+    { title: "State", cell: (row) => stateOf(row, kind) },
     {
       title: kind === "Election" ? "Candidate" : "Key",
       fill: true,
       cell: ({ key, value }) => html`
         <a href=${href("keys", { key })}>
-          <${Key} value=${(kind === "Election" && value) || key.slice(prefix.length) || key} />
+          <${Key} value=${value || key.slice(prefix.length) || key} />
         </a>
       `,
     },
@@ -137,12 +156,7 @@ function columnsOf({ prefix, kind, permits }, clientOf, onRevoked) {
     {
       title: "Lease",
       secondary: true,
-      cell: (row) =>
-        row.lease
-          ? leaseLink(row.lease)
-          : isOrphan({ kind }, row)
-            ? html`<${Badge} tone="danger">Orphaned<//>`
-            : html`<span class="muted">none</span>`,
+      cell: ({ lease }) => (lease ? leaseLink(lease) : html`<span class="muted">none</span>`),
     },
     {
       title: "TTL",
@@ -156,7 +170,7 @@ function columnsOf({ prefix, kind, permits }, clientOf, onRevoked) {
       cell: (row) =>
         row.lease
           ? html`<${RevokeButton} key=${row.lease} small id=${row.lease} keys=${[row.key]} onRevoked=${onRevoked} />`
-          : isOrphan({ kind }, row) &&
+          : row.state === "ORPHAN" &&
             html`<${DeleteButton} small entry=${{ key: row.key, directory: false }} onDeleted=${onRevoked} />`,
     },
   ];

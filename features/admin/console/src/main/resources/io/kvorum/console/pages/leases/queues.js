@@ -1,98 +1,94 @@
-import { asApiError, call } from "../../lib/api.js";
-import { fromBase64, parentPrefix, prefixRange } from "../../lib/bytes.js";
-import { num } from "../../lib/format.js";
+import { ApiError, asApiError, call } from "../../lib/api.js";
+import { fromBase64, prefixRange, toBase64 } from "../../lib/bytes.js";
+import { formatCount, num, plural } from "../../lib/format.js";
+import { SCAN_TIMEOUT_MILLIS } from "./leases.js";
 
 /** @import { Bytes } from "../../lib/bytes.js" */
-/** @import { Int64, KeyValue, RevisionInfo } from "../../lib/messages.js" */
+/** @import { Int64, QueueEntry, RevisionInfo } from "../../lib/messages.js" */
 
 /**
  * @typedef {object} Contender
  * @property {Bytes} key
- * @property {Bytes} value its beginning
- * @property {Int64} createRevision its place in the queue, and its fencing token
- * @property {Int64} modRevision
+ * @property {NonNullable<QueueEntry["state"]> | "WAITING"} state
+ * @property {number} position its place among the waiters
+ * @property {Bytes} value its beginning, if the queue is an election
+ * @property {Int64} createRevision its fencing token
  * @property {RevisionInfo} [modified]
  * @property {Int64} [lease] a durable permit has none
  */
 
 /**
- * A lock, election, or semaphore: all keys with a prefix, in order of creation.
+ * A lock, election, or semaphore, as the server has recognized it.
  *
  * @typedef {object} Queue
  * @property {Bytes} prefix
- * @property {"Lock" | "Election" | "Semaphore"} kind
- * @property {number} permits how many contenders at the front are holders
- * @property {number} length
+ * @property {(typeof KINDS)[keyof typeof KINDS]} kind
+ * @property {number} permits
+ * @property {number} holders
+ * @property {number} waiters
+ * @property {number} length the number of entries, including those behind the front
  * @property {Contender[]} front
  */
+
+const KINDS = /** @type {const} */ ({
+  LOCK: "Lock",
+  ELECTION: "Election",
+  SEMAPHORE: "Semaphore",
+  SEMAPHORE_OR_ELECTION: "Semaphore or election",
+});
 
 const VALUE_BYTES = 128;
 
 // The server reads a whole prefix to sort it, and one key can make any prefix look like a queue.
 const MAX_PREVIEWED_KEYS = 10_000;
-const PREVIEW_LENGTH = 2;
 
 /**
- * @param {Bytes} prefix
+ * @param {Bytes} prefix the result has another one if this names the holder of a durable permit
  * @param {number} limit
  * @param {Contender[]} known contenders from the previous poll
  * @param {AbortSignal} signal
  * @returns {Promise<Queue>}
  */
 export async function loadQueue(prefix, limit, known, signal) {
-  const request = {
-    ...prefixRange(prefix),
-    limit,
-    keys_only: true,
-    sort_target: "CREATE",
-    sort_order: "ASCEND",
+  const request = { queue: toBase64(prefix), key_limit: limit };
+  const { queue } = await call("Locks", request, { signal, timeout: SCAN_TIMEOUT_MILLIS });
+  if (!queue) {
+    throw new ApiError("failed", "This member is too old to tell who holds a lock.");
+  }
+  const kind = KINDS[queue.kind ?? "LOCK"];
+  const front = await Promise.all(
+    (queue.entries ?? []).map(async (entry) => ({
+      key: fromBase64(entry.key),
+      state: entry.state ?? /** @type {const} */ ("WAITING"),
+      position: num(entry.position),
+      value:
+        kind === "Election" && entry.state !== "OTHER" ? await readValue(entry, known, signal) : "",
+      createRevision: entry.create_revision,
+      modified: entry.modified,
+      lease: entry.lease,
+    })),
+  );
+  return {
+    prefix: fromBase64(queue.prefix),
+    kind,
+    permits: num(queue.permits),
+    holders: num(queue.holders),
+    waiters: num(queue.waiters),
+    length: front.length + num(queue.omitted),
+    front,
   };
-  const { kvs = [], count } = await call("Range", request, { signal });
-  const front = (await Promise.all(kvs.map((kv) => readContender(kv, known, signal)))).flat();
-  return { prefix, ...classify(front), length: num(count) - (kvs.length - front.length), front };
 }
 
 /**
- * Returns the front of the queue that the contenders under a prefix are in, unless the user may not
- * read all of it or it is too long.
+ * Returns a queue with its first contender, unless the user may not read all of it or it is too
+ * long.
  *
- * @param {Bytes} prefix
- * @param {Contender[]} known
- * @param {AbortSignal} signal
+ * @type {(prefix: Bytes, known: Contender[], signal: AbortSignal) => Promise<Queue | undefined>}
  */
 export async function previewQueue(prefix, known, signal) {
-  const queue = await tryPreview(prefix, known, signal);
-  return queue && ((await enclosingSemaphore(queue, known, signal)) ?? queue);
-}
-
-/**
- * A key that waits for a durable permit is named `name/holder/lease`, so it seems to hold a semaphore
- * of its own. In that case, this returns the front of the semaphore `name`.
- *
- * @param {Queue} queue
- * @param {Contender[]} known
- * @param {AbortSignal} signal
- */
-export async function enclosingSemaphore(queue, known, signal) {
-  const parent = parentPrefix(queue.prefix);
-  if (queue.kind !== "Semaphore" || queue.length > 1 || !parent.endsWith("/")) {
-    return undefined;
-  }
-  const outer = await tryPreview(parent, known, signal);
-  const isHeld =
-    outer?.kind === "Semaphore" &&
-    outer.permits === queue.permits &&
-    outer.front.some(({ key, lease }) => !lease || parentPrefix(key) === parent);
-  return isHeld ? outer : undefined;
-}
-
-/** @type {(prefix: Bytes, known: Contender[], signal: AbortSignal) => Promise<Queue | undefined>} */
-async function tryPreview(prefix, known, signal) {
   try {
     const { count } = await call("Range", { ...prefixRange(prefix), count_only: true }, { signal });
-    return num(count) > MAX_PREVIEWED_KEYS
-      ? undefined
-      : await loadQueue(prefix, PREVIEW_LENGTH, known, signal);
+    return num(count) > MAX_PREVIEWED_KEYS ? undefined : await loadQueue(prefix, 1, known, signal);
   } catch (error) {
     if (asApiError(error).kind !== "denied") {
       throw error;
@@ -102,56 +98,33 @@ async function tryPreview(prefix, known, signal) {
 }
 
 /**
- * Range would return whole values and no authors, so each key is read with Show, once.
+ * Reads the beginning of a candidate's value, once for each version.
  *
- * @param {KeyValue} kv
- * @param {Contender[]} known
- * @param {AbortSignal} signal
- * @returns {Promise<Contender[]>} nothing if the key has left the queue since
+ * @type {(entry: QueueEntry, known: Contender[], signal: AbortSignal) => Promise<Bytes>}
  */
-async function readContender(kv, known, signal) {
-  const key = fromBase64(kv.key);
+async function readValue({ key, modified }, known, signal) {
   const unchanged = known.find(
-    (other) => other.key === key && other.modRevision === kv.mod_revision,
+    (other) =>
+      other.value &&
+      other.key === fromBase64(key) &&
+      other.modified?.revision === modified?.revision,
   );
   if (unchanged) {
-    return [unchanged];
+    return unchanged.value;
   }
-  const request = { key: kv.key, values: { max_bytes: VALUE_BYTES } };
-  const { version, modified } = await call("Show", request, { signal });
-  if (version?.create_revision !== kv.create_revision) {
-    return [];
-  }
-  const { create_revision: createRevision, mod_revision: modRevision, lease } = version;
-  return [
-    { key, value: fromBase64(version.value.content), createRevision, modRevision, modified, lease },
-  ];
+  const { version } = await call("Show", { key, values: { max_bytes: VALUE_BYTES } }, { signal });
+  return fromBase64(version?.value.content);
 }
 
 /**
- * The values of a lock are empty, and those of a semaphore are its number of permits.
+ * Says how many permits are taken, unless the queue has one holder whatever its kind.
  *
- * @param {Contender[]} front
- * @returns {Pick<Queue, "kind" | "permits">}
+ * @param {Queue} queue
  */
-function classify(front) {
-  const [value = "", ...others] = new Set(front.map((contender) => contender.value));
-  if (others.length === 0 && /^[1-9]\d{0,9}$/.test(value)) {
-    return { kind: "Semaphore", permits: Number(value) };
-  }
-  return { kind: value || others.length > 0 ? "Election" : "Lock", permits: 1 };
+export function permitsTaken({ kind, holders, permits }) {
+  const taken = `${formatCount(holders)} of ${plural(permits, "permit")} taken`;
+  return kind === "Semaphore" ? taken : holders > 1 ? `If a semaphore, ${taken}` : "";
 }
-
-/** @type {(queue: Queue) => number} */
-export const holderCount = ({ permits, length }) => Math.min(permits, length);
 
 /** @type {(prefix: Bytes) => Bytes} */
 export const queueName = (prefix) => prefix.slice(0, -1) || prefix;
-
-/**
- * The key of a lock without a lease never expires. In a semaphore, it is a durable permit.
- *
- * @type {(queue: Pick<Queue, "kind">, contender: Contender) => boolean}
- */
-export const isOrphan = ({ kind }, { key, lease }) =>
-  kind === "Lock" && !lease && /\/-?[0-9a-f]{12,16}$/.test(key);
