@@ -131,15 +131,16 @@ class FeatureArchitectureTest {
   }
 
   /// Code that reads keys for a client must declare them and be authorized. The excluded packages
-  /// return nothing that they read, `doctor` shows what `HistorySourceMonitor` finds only to
-  /// `root`, and the `Backup` classes read a file that the operator has supplied.
+  /// return nothing that they read, `doctor` shows the keys that its monitors find only to `root`,
+  /// and the `Backup` classes read a file that the operator has supplied.
   @Test
   void keys_readByServices_onlyThroughAccessControl() {
     noClasses()
         .that()
         .resideOutsideOfPackages("io.kvorum.adoption", "io.kvorum.archive", "io.kvorum.standby")
         .and()
-        .haveNameNotMatching(".*[.](HistorySourceMonitor|BackupComparison|BackupInspector)")
+        .haveNameNotMatching(
+            ".*[.](HistorySourceMonitor|PermitMonitor|BackupComparison|BackupInspector)")
         .should()
         .callMethod(MvccStore.class, "read")
         .check(CLASSES);

@@ -29,12 +29,13 @@ final class Diagnosis {
   /// @param historySource the prefix that causes most of the history; empty if the history is
   ///   small, or if the caller may not see every key
   /// @param isRoot whether the caller may see who the other clients are
-  /// @param featureFindings the results of the checks that other features contribute
+  /// @param otherFindings the results of the checks of other features, and of those that need more
+  ///   than the reports
   static DoctorResponse of(
       ClusterReport cluster,
       Optional<HistoryBreakdown.Source> historySource,
       boolean isRoot,
-      List<Findings> featureFindings) {
+      List<Findings> otherFindings) {
     QuorumCheck quorum = new QuorumCheck(cluster);
     List<Findings> checks =
         new ArrayList<>(
@@ -56,7 +57,7 @@ final class Diagnosis {
                 RefusalCheck.refusals(cluster, isRoot),
                 ActionCheck.actions(cluster),
                 FeatureCheck.failures(cluster)));
-    checks.addAll(featureFindings);
+    checks.addAll(otherFindings);
     checks.add(SecurityChecks.certificates(cluster));
     checks.add(SecurityChecks.tls(cluster));
     checks.add(SecurityChecks.auth(cluster));

@@ -12,6 +12,7 @@ import io.kvorum.replica.command.Principal;
 import io.kvorum.server.feature.MemberContext;
 import io.kvorum.server.feature.TaskScope;
 import io.kvorum.server.health.ClusterReport;
+import io.kvorum.server.health.Findings;
 import io.kvorum.server.health.HealthRecorder;
 import io.kvorum.server.health.HealthReporter;
 import io.kvorum.server.pipeline.GrpcErrors;
@@ -29,8 +30,8 @@ import org.slf4j.LoggerFactory;
 /// a read pool, so it works when the rest of the member does not.
 ///
 /// Whatever a response needs beyond the members' current health reports is therefore collected in
-/// the background: the [LoadHistory], and the prefix that causes most of the history
-/// ([HistorySourceMonitor]).
+/// the background: the [LoadHistory], the prefix that causes most of the history
+/// ([HistorySourceMonitor]), and the permits that a restore has brought back ([PermitMonitor]).
 public final class Doctor {
   private static final Logger log = LoggerFactory.getLogger(Doctor.class);
 
@@ -39,6 +40,7 @@ public final class Doctor {
   private final HealthReporter reporter;
   private final InstantSource clock;
   private volatile Optional<HistorySourceMonitor> history = Optional.empty();
+  private volatile Optional<PermitMonitor> permits = Optional.empty();
   private volatile LoadHistory load = new LoadHistory();
   private volatile boolean hasClockDrift;
 
@@ -56,7 +58,11 @@ public final class Doctor {
     var monitor =
         new HistorySourceMonitor(context.store(), context.quota().quotaBytes(), scope.executor());
     history = Optional.of(monitor);
+    var permitMonitor =
+        new PermitMonitor(context.store(), context.clusterState(), scope.executor());
+    permits = Optional.of(permitMonitor);
     load = new LoadHistory();
+    scope.onTick(permitMonitor::tick);
     scope.onTick(now -> monitor.tick());
     scope.onHealthPoll(this::onPoll);
   }
@@ -121,11 +127,13 @@ public final class Doctor {
   private DoctorResponse buildResponse(
       DoctorRequest request, ClusterReport cluster, boolean isRoot) {
     long nowMillis = clock.millis();
+    List<Findings> findings = new ArrayList<>(member.diagnose(cluster));
+    permits.ifPresent(monitor -> findings.add(PermitCheck.permits(monitor.permits(), isRoot)));
     return Diagnosis.of(
             cluster,
             history.flatMap(HistorySourceMonitor::source).filter(source -> isRoot),
             isRoot,
-            member.diagnose(cluster))
+            findings)
         .toBuilder()
         .setHeader(context.headers().at(context.store().currentRevision()))
         .addAllLeaderChanges(leaderChanges(cluster, nowMillis))
