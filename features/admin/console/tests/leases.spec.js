@@ -107,12 +107,13 @@ test("a question about a lease closes when the key moves to another", async ({
   ui,
   cluster,
 }) => {
-  await cluster.put("jobs/1", "", { lease: await grant(cluster, 1n) });
+  const key = "jobs/694d8147df1dc4c8";
+  await cluster.put(key, "", { lease: await grant(cluster, 0x694d8147df1dc4c8n) });
   await ui.open("leases?queue=jobs/");
-  await page.getByRole("button", { name: "Revoke lease 1" }).click();
+  await page.getByRole("button", { name: "Revoke lease 694d8147df1dc4c8" }).click();
   await expect(page.getByRole("dialog")).toContainText("This deletes 1 key.");
 
-  await cluster.put("jobs/1", "", { lease: await grant(cluster, 2n) });
+  await cluster.put(key, "", { lease: await grant(cluster, 2n) });
 
   await expect(page.getByRole("dialog")).toBeHidden();
   await expect(page.getByRole("button", { name: "Revoke lease 2" })).toBeVisible();
