@@ -22,6 +22,7 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.UnboundElementsSourceFilter;
 import org.springframework.boot.convert.ApplicationConversionService;
+import org.springframework.boot.logging.LogLevel;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.convert.TypeDescriptor;
@@ -35,13 +36,17 @@ import org.springframework.validation.annotation.Validated;
 
 /// Tries a change of the configuration on a copy of the environment, so that no request sees a bad
 /// value. It binds a throwaway instance of each `@ConfigurationProperties` type that the change
-/// concerns, and converts each `@Value` of the `@RefreshScope` beans.
+/// concerns, and converts the log levels and each `@Value` of the `@RefreshScope` beans.
 ///
 /// A trial only imitates Spring, and knows nothing of an application's own bind handlers, for
 /// example. So its failure counts only if it passes with the current configuration.
 ///
 /// Confined to the thread `kvorum-config`.
 final class ConfigCheck {
+  /// No bean has these, but a bad one fails the next start.
+  private static final ConfigurationPropertyName LOG_LEVELS =
+      ConfigurationPropertyName.of("logging.level");
+
   private static final List<String> VALIDATORS =
       List.of("configurationPropertiesValidator", "defaultValidator");
 
@@ -61,6 +66,13 @@ final class ConfigCheck {
     this.environment = context.getEnvironment();
     this.beans = context.getBeanFactory();
     ApplicationConversionService.addBeans(converters, beans, ConfigurationPropertiesBinding.VALUE);
+    trials.add(
+        new Trial(
+            LOG_LEVELS,
+            trial -> {
+              var unused =
+                  Binder.get(trial).bind(LOG_LEVELS, Bindable.mapOf(String.class, LogLevel.class));
+            }));
     for (String name : beans.getBeanDefinitionNames()) {
       BeanDefinition definition = beans.getMergedBeanDefinition(name);
       Class<?> type = definition.isAbstract() ? null : beans.getType(name, false);

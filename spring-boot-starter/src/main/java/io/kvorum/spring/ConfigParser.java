@@ -68,6 +68,10 @@ final class ConfigParser {
       String name = key.key().startsWith(prefix) ? key.key().substring(prefix.length()) : "";
       if (DOCUMENTS.contains(name)) {
         addDocuments(key);
+      } else if (name.equals("application.properties")) {
+        throw new IllegalArgumentException(
+            key.key()
+                + " is not supported; store it as application.yaml, or as one key for each property");
       } else if (!name.isEmpty() && !name.contains("/")) {
         singles.put(name, OriginTrackedValue.of(trim(text(key)), new KeyOrigin(key.key())));
       }

@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.MutablePropertySources;
@@ -198,9 +199,10 @@ final class ConfigWatcher implements SmartLifecycle {
         apply(keys, check);
         rejection = null;
       } catch (RuntimeException e) {
-        rejection = String.valueOf(e.getMessage());
-        log.error(
-            e, "the stored configuration is invalid, so the previous one stays: " + e.getMessage());
+        Throwable cause = NestedExceptionUtils.getRootCause(e);
+        String reason = e.getMessage() + (cause == null ? "" : ": " + cause.getMessage());
+        rejection = reason;
+        log.error(e, "the stored configuration is invalid, so the previous one stays: " + reason);
       }
     }
 

@@ -175,7 +175,9 @@ class ConfigImportIT {
   @ParameterizedTest
   @CsvSource({
     "limits.max-size, many, limits.max-size",
-    "left, many, left",
+    "left, many, For input string",
+    "logging.level.orders, LOUD, logging.level.orders",
+    "application.properties, a=b, store it as application.yaml",
     "application.yaml, 'a: [', config/orders/application.yaml is not valid YAML"
   })
   void badValue_withAGoodOne_isReportedAndNeitherIsSeen(String key, String value, String reported) {
