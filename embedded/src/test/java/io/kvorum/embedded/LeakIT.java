@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Checks that the server leaves nothing behind in its host. Each test runs one of the
 /// [HostApplications] in a new JVM, where no other test can start threads or open files.
-@Tag("slow")
+@Tag("full")
 class LeakIT {
   private static final long TIMEOUT_SECONDS = 480;
 

@@ -21,6 +21,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -161,6 +162,7 @@ class ReadCostTest {
 
   @ParameterizedTest
   @ValueSource(ints = {20_000, 100_000})
+  @Tag("full")
   void pageAtAPastRevision_afterKeysHaveBeenDeletedAndCompacted_skipsNoneOfThem(int size) {
     putEach(size, i -> "pod/%06d".formatted(i), "v");
     store.store().flush();

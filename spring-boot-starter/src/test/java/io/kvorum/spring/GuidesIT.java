@@ -21,7 +21,7 @@ import org.springframework.integration.leader.event.OnGrantedEvent;
 import org.springframework.scheduling.annotation.Scheduled;
 
 /// Runs the snippets of the guides that the example `spring-cluster` does not contain.
-@Tag("slow")
+@Tag("full")
 @KvorumTest
 class GuidesIT {
   @AutoClose private final Instances instances = new Instances();

@@ -23,8 +23,10 @@ import java.util.concurrent.Future;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("full")
 @KvorumTest
 class ControllerIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);

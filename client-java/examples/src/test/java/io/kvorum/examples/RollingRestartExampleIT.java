@@ -15,8 +15,10 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("full")
 @KvorumTest
 class RollingRestartExampleIT {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Asks a member with 512 MiB of memory for responses that etcd returns, and that are large beside
 /// its heap.
-@Tag("slow")
+@Tag("full")
 class SmallMemberIT {
   private static final SmallKeys KEYS = new SmallKeys("/registry/pods/namespace/", 200_000);
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests a follower whose snapshot is held back on its way, as that of a large store would be.
-@Tag("slow")
+@Tag("full")
 class HeldSnapshotIT {
   /// More than one chunk and the small files that can precede it, and less than two chunks.
   private static final int UNHELD_BYTES = 400_000;
