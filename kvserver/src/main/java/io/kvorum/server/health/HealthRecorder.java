@@ -18,6 +18,7 @@ import java.util.stream.Stream;
 /// Remembers the events that a health report needs and that a member's current state does not show.
 /// Thread-safe.
 public final class HealthRecorder {
+  /// The number of leader changes that a report has. At this limit, the oldest is dropped.
   static final int MAX_LEADER_CHANGES = 32;
 
   private final LongSupplier nanoClock;

@@ -24,6 +24,7 @@ public final class MemberThreads {
 
   private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
+  /// One hash is computed at a time. A request beyond this many waiting ones is rejected.
   private static final int MAX_QUEUED_HASHES = 16;
 
   /// Small reads mostly wait for the disk, and a cloud volume rewards this many (decision 35).

@@ -15,7 +15,8 @@ public final class BlockCountTracker {
   /// The target number of keys per block. Part of the format: all members must use the same value.
   public static final int TARGET_BLOCK_KEYS = 512;
 
-  /// Longer keys are shortened before they become fence keys. Part of the format.
+  /// Longer keys are shortened before they become fence keys, which all stay on the heap. That
+  /// saves nothing where adjacent keys share a long prefix. Part of the format.
   private static final int LONG_KEY_BYTES = 512;
 
   private static final byte[] FIRST_FENCE_KEY = {};
