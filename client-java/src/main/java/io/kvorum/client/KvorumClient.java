@@ -21,6 +21,9 @@ import java.util.function.Consumer;
 /// and retry until the timeout, but never repeat a write that might have taken effect. A call that
 /// has timed out or was interrupted is never sent again. Every failure is a [ClientException].
 ///
+/// If a member hangs and another is available, a read fails over after half of its timeout, whereas
+/// a write times out. Later calls avoid that member until it responds again.
+///
 /// Instances are thread-safe. Create one for each cluster, and share it.
 public interface KvorumClient extends KeyValueStore<String, String>, AutoCloseable {
   /// Creates a client with the default settings. See [#builder(String)].
