@@ -21,8 +21,8 @@ import javax.net.ssl.SSLContext;
 /// [IllegalStateException] after the cluster has been closed. Methods that wait for the cluster
 /// throw [EmbeddedException] if they time out or the calling thread is interrupted.
 ///
-/// All threads are daemon threads, so an open cluster does not keep the JVM alive. Instances are
-/// thread-safe.
+/// All threads are daemon threads, so an open cluster does not keep the JVM alive. It then leaves
+/// its directory, `kvorum-*` in `java.io.tmpdir`, behind. Instances are thread-safe.
 public interface TestCluster extends AutoCloseable {
   /// Starts a temporary single-member cluster, and returns once it is serving clients.
   ///
