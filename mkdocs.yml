@@ -126,4 +126,3 @@ nav:
           - Overview: internals/testing.md
           - internals/simulators.md
           - internals/faults.md
-          - internals/raft-driver.md

@@ -1,5 +1,5 @@
 /// A JSON driver for external test suites: a process that hosts any number of cores, reads JSON
-/// lines, and prints one reply per request. `docs/internals/raft-driver.md` describes the requests.
+/// lines, and prints one reply per request. `README.md` in this directory describes the requests.
 ///
 /// Start reading at [io.kvorum.raft.driver.RaftDriver].
 @NullMarked
