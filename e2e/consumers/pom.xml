@@ -17,6 +17,7 @@
   <properties>
     <!-- This module is not published. -->
     <maven.install.skip>true</maven.install.skip>
+    <!-- With false, the fault test of the example spring-cluster runs too. -->
     <example.faults.skip>true</example.faults.skip>
   </properties>
 
