@@ -19,7 +19,7 @@ import java.util.Locale;
 import java.util.stream.Stream;
 
 /// What a server is doing, and therefore what it serves (spec/operations.md §2.5). [#next] is the
-/// only source of transitions; ARCHITECTURE.md draws them.
+/// only source of transitions; the package's comment draws them.
 public sealed interface ServerState {
   /// Returns the state in which a server starts, and to which it returns after a recovery.
   static ServerState initial() {
