@@ -15,8 +15,12 @@ package io.kvorum.server.transport.grpc;
 /// At 100 Mbit/s and 80 ms, for example, 1 MB arrives during a ping, so the window grows to 4 MiB
 /// in four samples. Not thread-safe.
 final class RequestWindow {
-  /// Enough for thousands of small requests, and about 50 ms of work.
-  static final int MIN_BYTES = 256 << 10;
+  /// Enough for thousands of small requests, and about 50 ms of work for a warm member.
+  static final int INITIAL_BYTES = 256 << 10;
+
+  /// A member whose code is not compiled yet can take seconds to read the initial window, so the
+  /// calls in it would time out before they begin. This is HTTP/2's default window.
+  static final int MIN_BYTES = 64 << 10;
 
   /// The same as grpc-go's, which etcd uses.
   static final int MAX_BYTES = 16 << 20;
@@ -25,7 +29,7 @@ final class RequestWindow {
   /// send as little as half of it in a round trip. A quarter leaves a margin.
   private static final int SAMPLE_DIVISOR = 4;
 
-  private int bytes = MIN_BYTES;
+  private int bytes = INITIAL_BYTES;
   private long receivedBytes; // since the last ping was sent or acknowledged
   private boolean isSampling;
   private long drainCountAtPing;

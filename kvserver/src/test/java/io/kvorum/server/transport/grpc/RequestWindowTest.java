@@ -22,7 +22,7 @@ class RequestWindowTest {
 
     assertThat(window.bytes() / 2).isGreaterThanOrEqualTo(linkBytes);
     assertThat(window.bytes())
-        .isLessThanOrEqualTo(Math.max(RequestWindow.MIN_BYTES, 16 * linkBytes));
+        .isLessThanOrEqualTo(Math.max(RequestWindow.INITIAL_BYTES, 16 * linkBytes));
   }
 
   @Test
@@ -30,9 +30,18 @@ class RequestWindowTest {
     roundTrips(20, Integer.MAX_VALUE, /* keepsUp= */ true);
     assertThat(window.bytes()).isEqualTo(RequestWindow.MAX_BYTES);
 
-    roundTrips(14, Integer.MAX_VALUE, /* keepsUp= */ false);
+    roundTrips(18, Integer.MAX_VALUE, /* keepsUp= */ false);
 
-    assertThat(window.bytes()).isEqualTo(RequestWindow.MIN_BYTES);
+    assertThat(window.bytes()).isEqualTo(64 << 10);
+  }
+
+  @Test
+  void memberCatchesUp_windowGrowsFromTheMinimum() {
+    roundTrips(18, Integer.MAX_VALUE, /* keepsUp= */ false);
+
+    roundTrips(20, Integer.MAX_VALUE, /* keepsUp= */ true);
+
+    assertThat(window.bytes()).isEqualTo(RequestWindow.MAX_BYTES);
   }
 
   @Test
@@ -50,7 +59,7 @@ class RequestWindowTest {
       window.onPingAck(i);
     }
 
-    assertThat(window.bytes()).isEqualTo(RequestWindow.MIN_BYTES);
+    assertThat(window.bytes()).isEqualTo(RequestWindow.INITIAL_BYTES);
   }
 
   /// In the worst case, a client can use only half of the window in a round trip.
