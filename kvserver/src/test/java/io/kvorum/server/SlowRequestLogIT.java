@@ -125,7 +125,7 @@ class SlowRequestLogIT {
   }
 
   @Test
-  void everyCallIsSlow_allAreCounted_butAHundredAreLoggedInTenSeconds() throws Exception {
+  void everyCallIsSlow_allAreCounted_butTenAreLoggedInTenSeconds() throws Exception {
     long startNanos = System.nanoTime();
     for (int i = 0; i < 500; i++) {
       var _ = member.readAll(0);
@@ -136,7 +136,7 @@ class SlowRequestLogIT {
     long intervals = 2 + Duration.ofNanos(System.nanoTime() - startNanos).toSeconds() / 10;
     for (String message : List.of("request stats", "apply request took too long")) {
       assertThat(lines.stream().filter(line -> line.startsWith(message)).count())
-          .isBetween(100L, 100 * intervals);
+          .isBetween(10L, 10 * intervals);
     }
   }
 

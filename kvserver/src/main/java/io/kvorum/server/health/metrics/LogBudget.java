@@ -6,7 +6,10 @@ import java.util.function.LongSupplier;
 
 /// Limits how often one message is logged, before the work of formatting it. Thread-safe.
 final class LogBudget {
-  private static final int LINES_PER_INTERVAL = 100;
+  /// A line costs about as much as a call, and a member that has just started may serve only a
+  /// hundred calls per second.
+  private static final int LINES_PER_INTERVAL = 10;
+
   private static final Duration INTERVAL = Duration.ofSeconds(10);
 
   private final LongSupplier nanoClock;
