@@ -160,12 +160,13 @@ public record MemberConfig(
     long networkBytes = settings.get(NETWORK_MEMORY_BYTES);
     long clientBytes =
         settings.get(READ_MEMORY_BYTES)
-            + watchMemoryBytes(networkBytes)
+            + eventShareBytes(networkBytes)
             + clientMemoryBytes(networkBytes, requestSizes(settings.get(MAX_REQUEST_BYTES)));
     return Math.addExact(clientBytes, clientBytes / 2 + PEER_RESERVE_BYTES);
   }
 
-  private static long watchMemoryBytes(long networkBytes) {
+  /// What the network budget adds to the read budget, because events are responses too.
+  private static long eventShareBytes(long networkBytes) {
     return Math.ceilDiv(networkBytes, 4);
   }
 
@@ -173,7 +174,7 @@ public record MemberConfig(
   /// so it is capped at 5/16 of the heap size.
   public long responseMemoryBytes(long heapBytes) {
     return Math.min(
-        get(READ_MEMORY_BYTES) + watchMemoryBytes(get(NETWORK_MEMORY_BYTES)), heapBytes / 16 * 5);
+        get(READ_MEMORY_BYTES) + eventShareBytes(get(NETWORK_MEMORY_BYTES)), heapBytes / 16 * 5);
   }
 
   /// Returns the reported version with the patch number zeroed, e.g. `3.7.0` for `3.7.4`.
