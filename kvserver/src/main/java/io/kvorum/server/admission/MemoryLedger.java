@@ -27,8 +27,8 @@ import java.util.function.LongSupplier;
 /// restricted while memory is plentiful. When it runs short, the [VictimRule] takes it from the
 /// *heaviest* tenant, which is the one that holds the most.
 ///
-/// A response takes what is spare in a [SparePool] of its own, so it never waits. A large upload
-/// is [reserved][CallAccount#reserve] before it is received, and waits in the [UploadQueue] if
+/// A response takes what is spare in a [SparePool] of its own, so it never waits. A large upload is
+/// [reserved][CallAccount#reserve] before it is received, and waits in the [UploadQueue] if
 /// necessary. Everything else is *charged* as *client memory*, such as a call that has arrived, or
 /// the small piece that a response gets even if nothing is spare:
 ///
