@@ -7,7 +7,6 @@ import io.kvorum.common.FileOperations;
 import io.kvorum.common.PrivateFiles;
 import io.kvorum.mvcc.sort.ExternalSorter;
 import io.kvorum.server.admission.CallAccount;
-import io.kvorum.server.admission.Refusals;
 import io.kvorum.server.admission.SparePool;
 import java.io.BufferedOutputStream;
 import java.io.EOFException;
@@ -103,12 +102,10 @@ public final class SpillDirectory {
   /// otherwise use up the file descriptors. Not thread-safe.
   public final class SortedFile {
     private final Path path = newPath();
-    private final CallAccount call;
     private final SparePool.Grant grant;
     private long sizeBytes;
 
     private SortedFile(CallAccount call) {
-      this.call = call;
       this.grant = space.open(call);
     }
 
@@ -130,7 +127,6 @@ public final class SpillDirectory {
             grantedBytes = grant.resize(sizeBytes + STEP_BYTES);
           }
           if (sizeBytes > grantedBytes) {
-            call.recordRefusal(Refusals.Reason.MEMORY);
             throw GrpcErrors.TOO_MANY_REQUESTS.asRuntimeException();
           }
           out.write(row.payload());
