@@ -7,6 +7,7 @@ import {
 } from "./support/fixtures.js";
 import { HOSTILE_TEXT, hostileKey } from "./support/hostile.js";
 import { button, putAll } from "./support/keys.js";
+import { drawnText } from "./support/text.js";
 
 /** @param {import("@playwright/test").Page} page */
 const changes = (page) => page.getByRole("table", { name: "Recent changes" }).locator("tbody tr");
@@ -355,4 +356,28 @@ test("more clients and prefixes than the server ranks are admitted", async ({
 
   await page.getByRole("link", { name: "See all clients" }).click();
   await expect(page.getByRole("heading", { level: 1 })).toHaveText("Clients");
+});
+
+test("rows that differ only in the end of a name, or in their revision, can be told apart", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const author = "system:serviceaccount:cleaner-1";
+  await cluster.addUser(author, { "/tenants/": "READWRITE" });
+  await cluster.enableAuth();
+  const token = await cluster.authenticate(author);
+  await cluster.putMany(2000, (i) => `/tenants/t${1 + (i % 8)}/${i}`);
+  for (let i = 8; i > 0; i--) await cluster.deletePrefix(`/tenants/t${i}/`, token);
+  const revision = await cluster.put("/elsewhere", "");
+  await page.setViewportSize({ width: 1280, height: 800 });
+
+  await ui.open("activity?prefix=/tenants/&deleted=true", { user: "root" });
+
+  await expect(changes(page)).toHaveCount(8);
+  for (const [i, row] of (await changes(page).all()).entries()) {
+    expect(await drawnText(row.getByRole("link"))).toBe(`250 keys under /tenants/t${i + 1}/`);
+    expect(await drawnText(row.getByText(author))).toBe(author);
+    await expect(row.getByTitle("Revision")).toHaveText((revision - 1 - i).toLocaleString("en-US"));
+  }
 });

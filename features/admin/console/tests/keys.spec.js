@@ -2,6 +2,7 @@ import { configMap } from "../demo/kubernetes.js";
 import { base64 } from "./support/cluster.js";
 import { expect, expectAccessible, expectFitsPhone, test } from "./support/fixtures.js";
 import { button, putAll, row } from "./support/keys.js";
+import { drawnText } from "./support/text.js";
 
 /** @import { Page } from "@playwright/test" */
 
@@ -526,4 +527,13 @@ test("a ninth unsaved edit leaves the first one intact", async ({ page, ui }) =>
   await ui.open("keys?key=/draft/0&edit=true");
 
   await expect(editor(page)).toHaveValue("text 0");
+});
+
+test("the tree shows the end of a long name", async ({ page, ui, cluster }) => {
+  const name = "kube-prometheus-stack-admission-webhook-7d9f8b6c5d-x2k9q";
+  await cluster.put(`/pods/${name}`, "");
+
+  await ui.open("keys?prefix=/pods/");
+
+  expect(await drawnText(row(page, name).getByText(name))).toBe(name);
 });

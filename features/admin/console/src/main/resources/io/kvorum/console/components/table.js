@@ -8,7 +8,7 @@ import { html } from "../vendor/preact.js";
  * @property {string} title
  * @property {(row: Row) => ComponentChildren} cell
  * @property {boolean} [numeric] aligns the column to the right
- * @property {boolean} [fill] takes the remaining width, and cuts off what does not fit
+ * @property {boolean} [fill] takes the remaining width, and wraps what does not fit
  * @property {boolean} [secondary] hides the column on a phone
  * @property {boolean} [untitled] shows the title only to screen readers
  * @property {string} [width] keeps a live table from shifting
@@ -21,9 +21,7 @@ import { html } from "../vendor/preact.js";
  */
 export function Table({ label, columns, rows, rowKey, rowNote }) {
   const classes = columns.map(({ numeric, fill, secondary }) =>
-    [numeric && "numeric", fill && "fill truncate", secondary && "secondary"]
-      .filter(Boolean)
-      .join(" "),
+    [numeric && "numeric", fill && "fill", secondary && "secondary"].filter(Boolean).join(" "),
   );
 
   /** @param {Row} row */

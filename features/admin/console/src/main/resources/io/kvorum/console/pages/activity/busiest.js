@@ -129,7 +129,7 @@ function clientTable(top) {
 /** @param {ClientLoad} client */
 function clientName({ host, principal, user_agent }) {
   return html`
-    <div class="truncate">${principal && html`<bdi>${escapeText(principal)}</bdi>@`}${host}</div>
+    <div>${principal && html`<bdi>${escapeText(principal)}</bdi>@`}${host}</div>
     <div class="truncate hint" title=${user_agent}>${user_agent}</div>
   `;
 }

@@ -29,17 +29,19 @@ const TONES = {
 /** @type {Column<Change>[]} */
 const COLUMNS = [
   {
-    title: "Time",
+    title: "Time, revision",
     secondary: true,
-    cell: ({ revision }) => html`<${Time} millis=${revision.time_millis} />`,
+    cell: ({ revision }) => html`
+      <${Time} millis=${revision.time_millis} />
+      <div class="hint" title="Revision">${formatCount(revision.revision)}</div>
+    `,
   },
   { title: "Change", cell: ({ kind }) => html`<${Badge} tone=${TONES[kind]}>${kind}<//>` },
   { title: "Key", fill: true, cell: keysOf },
   {
     title: "Author",
     secondary: true,
-    cell: ({ revision }) =>
-      html`<div class="author truncate"><${Author} revision=${revision} /></div>`,
+    cell: ({ revision }) => html`<div class="author"><${Author} revision=${revision} /></div>`,
   },
   {
     title: "Size",

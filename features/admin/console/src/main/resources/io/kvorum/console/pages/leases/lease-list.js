@@ -31,7 +31,7 @@ export function LeaseList({ prefix, start = "" }) {
     {
       title: "Holder",
       secondary: true,
-      cell: ({ holder }) => html`<div class="author truncate">${holderName(holder)}</div>`,
+      cell: ({ holder }) => html`<div class="author">${holderName(holder)}</div>`,
     },
     {
       title: "Keys",

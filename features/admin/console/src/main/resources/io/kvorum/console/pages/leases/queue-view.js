@@ -132,7 +132,7 @@ function columnsOf({ prefix, kind }, clientOf, onRevoked) {
       title: "User",
       secondary: true,
       cell: ({ modified }) =>
-        modified && html`<div class="author truncate"><${Author} revision=${modified} /></div>`,
+        modified && html`<div class="author"><${Author} revision=${modified} /></div>`,
     },
     {
       title: "Client",

@@ -75,7 +75,7 @@ function consequences([lease], onClose) {
       keys.length > 0 &&
       html`
       <ul class="key-sample">
-        ${keys.map((key) => html`<li class="truncate"><${Key} value=${key} /></li>`)}
+        ${keys.map((key) => html`<li><${Key} value=${key} /></li>`)}
         ${keyCount > keys.length && html`<li class="muted">and <a href=${href("leases", { lease: formatId(id) })} onClick=${onClose}>${formatCount(keyCount - keys.length)} more</a></li>`}
       </ul>
     `

@@ -51,7 +51,7 @@ function childContent({ key, parent, directory, expanded, keys, bytes }, mark) {
     <span class=${directory ? "tree-icon tree-toggle" : "tree-icon"}>
       <${Icon} name=${directory ? (expanded ? "chevron-down" : "chevron-right") : "file"} />
     </span>
-    <span class="truncate">
+    <span class="tree-name">
       ${name ? html`<${Key} value=${name} max=${MAX_NAME_CHARACTERS} />` : html`<i>(the prefix itself)</i>`}
     </span>
     ${mark && html` <span class="tree-mark ${mark}">${mark}</span>`}
