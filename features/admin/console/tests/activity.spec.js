@@ -381,3 +381,30 @@ test("rows that differ only in the end of a name, or in their revision, can be t
     await expect(row.getByTitle("Revision")).toHaveText((revision - 1 - i).toLocaleString("en-US"));
   }
 });
+
+test("an undo warns of the leased and the read-only keys that it has skipped", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.put("skip/own/plain", "");
+  await cluster.put("skip/own/session", "", { lease: await cluster.grantLease(600) });
+  await cluster.put("skip/shared", "");
+  await cluster.deletePrefix("skip/");
+  await cluster.addUser("bob", { "skip/": "READ", "skip/own/": "READWRITE" });
+  await cluster.enableAuth();
+  await ui.open("activity?prefix=skip/&deleted=true", { user: "bob" });
+
+  await changes(page).getByRole("button").click();
+  await button(page, "Undo 1 change").click();
+
+  const result = page.getByRole("region", { name: "Undo" });
+  await expect(result.getByRole("status")).toHaveText(
+    "Rolled back 1 key. It skipped 1 key with a lease. It skipped 1 key that you may not write.",
+  );
+  await expect(result.getByRole("status")).toHaveClass(/tone-warning/);
+  await expect(result.getByRole("listitem")).toHaveText([
+    /^Leasedskip\/own\/session/,
+    /^Deniedskip\/shared/,
+  ]);
+});

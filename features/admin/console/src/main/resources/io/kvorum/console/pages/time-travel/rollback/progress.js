@@ -1,12 +1,19 @@
 import { Button } from "../../../components/controls.js";
 import { Card, Meter } from "../../../components/layout.js";
 import { Notice } from "../../../components/states.js";
-import { formatCount, num, plural } from "../../../lib/format.js";
+import { formatCount, plural } from "../../../lib/format.js";
 import { href } from "../../../lib/router.js";
 import { useStore } from "../../../lib/store.js";
 import { html, useEffect, useRef } from "../../../vendor/preact.js";
 import { Actions, Scope, Totals, undoneRevisions } from "./report.js";
-import { isUnfinished, rollback, setRollback, startRollback, writtenKeys } from "./run.js";
+import {
+  isUnfinished,
+  rollback,
+  setRollback,
+  skippedKeys,
+  startRollback,
+  writtenKeys,
+} from "./run.js";
 
 /** On a page that does not show the progress, points out a rollback that has stopped halfway. */
 export function UnfinishedRollback() {
@@ -39,9 +46,7 @@ export function RollbackProgress() {
   const note = target.until
     ? `of ${undoneRevisions(target)}`
     : html`of <${Scope} scope=${target.scope} /> to revision ${formatCount(target.revision)}`;
-  const conflicts = report.actions.filter(
-    ({ result }) => result === "CONFLICT" || result === "SKIPPED_CHANGED",
-  );
+  const skipped = report.actions.filter(({ result }) => result);
   const prefix = "prefix" in target.scope ? target.scope.prefix : "";
   const rest = html`<a href=${href("time-travel", { prefix, revision: target.revision })}>See what still differs</a>`;
   const { tone, text } = outcomeOf(run);
@@ -56,7 +61,7 @@ export function RollbackProgress() {
           }
           <${Totals} summary=${report.summary} />
           ${resumed && html`<p class="hint">The figures leave out the keys that were rolled back before the interruption.</p>`}
-          <${Actions} label="Conflicts" actions=${conflicts} summary=${report.summary} rest=${rest} />
+          <${Actions} label="Conflicts and skipped keys" actions=${skipped} summary=${report.summary} rest=${rest} />
         </div>
       <//>
     </div>
@@ -67,15 +72,15 @@ export function RollbackProgress() {
 function outcomeOf({ preview, report: { summary }, resumed, error, interrupted }) {
   const keys = plural(writtenKeys(summary), "key");
   const conflicts = plural(summary.conflicts, "key");
-  const skipped = num(summary.conflicts) + num(summary.skipped_changed);
+  const skipped = skippedKeys(summary).map(
+    ({ count, reason }) => `It skipped ${plural(count, "key")} ${reason}.`,
+  );
   switch (summary.state) {
     case "COMPLETE":
-      return skipped > 0
-        ? {
-            tone: "warning",
-            text: `Rolled back ${keys}. It skipped ${plural(skipped, "key")} that had changed.`,
-          }
-        : { tone: "ok", text: `Rolled back ${keys}.` };
+      return {
+        tone: skipped.length > 0 ? "warning" : "ok",
+        text: [`Rolled back ${keys}.`, ...skipped].join(" "),
+      };
     case "ABORTED":
       return {
         tone: "danger",

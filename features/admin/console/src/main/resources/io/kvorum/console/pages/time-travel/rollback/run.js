@@ -133,6 +133,19 @@ export function writtenKeys({ reverted, restored, deleted }) {
   return num(reverted) + num(restored) + num(deleted);
 }
 
+/**
+ * Counts the keys that were left as they are, for each reason that applies.
+ *
+ * @param {RollbackSummary} summary
+ */
+export function skippedKeys({ conflicts, skipped_changed, skipped_leased, skipped_denied }) {
+  return [
+    { count: num(conflicts) + num(skipped_changed), reason: "that had changed" },
+    { count: num(skipped_leased), reason: "with a lease" },
+    { count: num(skipped_denied), reason: "that you may not write" },
+  ].filter(({ count }) => count > 0);
+}
+
 /** @param {Scope} scope */
 export function selectorOf(scope) {
   if ("namespace" in scope) {
