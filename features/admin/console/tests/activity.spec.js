@@ -408,3 +408,37 @@ test("an undo warns of the leased and the read-only keys that it has skipped", a
     /^Deniedskip\/shared/,
   ]);
 });
+
+test("a change that was undone or rolled back is marked, even after a reload", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.putMany(8, (i) => `/marks/${i % 4}/${i}`);
+  await cluster.put("/marks/0/session", "", { lease: await cluster.grantLease(600) });
+  for (let i = 3; i >= 0; i--) await cluster.deletePrefix(`/marks/${i}/`);
+  await page.setViewportSize({ width: 1280, height: 800 });
+  await ui.open("activity?prefix=/marks/&deleted=true");
+  const keys = changes(page).locator("td:has(a)");
+
+  for (const [i, mark] of ["Partly undone", "Undone"].entries()) {
+    await changes(page).nth(i).getByRole("button").click();
+    await button(page, "Undo 2 changes").click();
+    await expect(keys.nth(i)).toContainText(mark);
+  }
+  await keys.nth(3).getByRole("link").click();
+  await button(page, "Roll back").click();
+  await button(page, "Roll back 2 keys").click();
+  await expect(page.getByText("Rolled back 2 keys.", { exact: true })).toBeVisible();
+  await page.goBack();
+  await expect(keys.nth(3)).toContainText("Undone");
+  await page.reload();
+
+  await expect(keys).toHaveText([
+    "3 keys under /marks/0/ Partly undone",
+    "2 keys under /marks/1/ Undone",
+    "2 keys under /marks/2/",
+    "2 keys under /marks/3/ Undone",
+  ]);
+  await expectAccessible(page);
+});

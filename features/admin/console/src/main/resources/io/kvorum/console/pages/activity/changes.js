@@ -12,6 +12,7 @@ import { href, route, updateParams } from "../../lib/router.js";
 import { html, useState } from "../../vendor/preact.js";
 import { RollbackDialog } from "../time-travel/rollback/dialog.js";
 import { namespaceOf } from "../time-travel/rollback/namespace.js";
+import { useUndone } from "../time-travel/rollback/undone.js";
 import { advanceTail } from "./tail.js";
 
 /** @import { Column } from "../../components/table.js" */
@@ -37,7 +38,11 @@ const COLUMNS = [
     `,
   },
   { title: "Change", cell: ({ kind }) => html`<${Badge} tone=${TONES[kind]}>${kind}<//>` },
-  { title: "Key", fill: true, cell: keysOf },
+  {
+    title: "Key",
+    fill: true,
+    cell: (change) => html`${keysOf(change)}<${UndoneMark} change=${change} />`,
+  },
   {
     title: "Author",
     secondary: true,
@@ -173,6 +178,12 @@ function keysOf(change) {
       ${partial && "More than "}${plural(count, "key")}${key && html` under <${Key} value=${key} />`}
     </a>
   `;
+}
+
+/** @param {{ change: Change }} props */
+function UndoneMark({ change }) {
+  const mark = useUndone()({ key: change.key, directory: isGroup(change) }, change.revision);
+  return mark && html` <${Badge} tone=${mark === "Undone" ? "ok" : "warning"}>${mark}<//>`;
 }
 
 /**

@@ -3,6 +3,7 @@ import { toBase64 } from "../../../lib/bytes.js";
 import { num } from "../../../lib/format.js";
 import { session } from "../../../lib/session.js";
 import { Store } from "../../../lib/store.js";
+import { rememberUndo } from "./undone.js";
 
 /** @import { ApiError } from "../../../lib/api.js" */
 /** @import { Bytes } from "../../../lib/bytes.js" */
@@ -126,6 +127,14 @@ export async function startRollback(target, preview, { resumed = false } = {}) {
   }
   update({ stop: undefined });
   endedRollbacks.set(endedRollbacks.value + 1);
+
+  const { summary } = run.report;
+  const complete = summary.state === "COMPLETE" && skippedKeys(summary).length === 0;
+  // After a sign-out, the rollback is no longer the current user's.
+  if (rollback.value === run && (complete || writtenKeys(summary) > 0)) {
+    const { scope, revision } = target;
+    await rememberUndo({ scope, revision, until: num(preview.baseRevision), complete });
+  }
 }
 
 /** @param {RollbackSummary} summary */
