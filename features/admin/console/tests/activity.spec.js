@@ -442,3 +442,42 @@ test("a change that was undone or rolled back is marked, even after a reload", a
   ]);
   await expectAccessible(page);
 });
+
+test.describe("the filters find what a row shows", () => {
+  const cases = [
+    { field: "Key contains", text: String.raw`\x00`, found: [/\/two\/a\\x00b/] },
+    { field: "Key contains", text: "привет", found: [/\/two\/Привет/] },
+    { field: "Key contains", text: "two", found: [/Привет/, /a\\x00b/, /\/two\/x/] },
+    { field: "Key contains", text: "wo/x", found: [/\/two\/x/] },
+    { field: "Author", text: "anonymous", found: [/a\\x00b/, /\/two\/x/] },
+    { field: "Author", text: String.raw`corp\\ann`, found: [/Привет/] },
+  ];
+  for (const { field, text, found } of cases) {
+    test(`${field}: ${text}`, async ({ page, ui, cluster }) => {
+      const user = String.raw`corp\ann`;
+      const start = await cluster.put("/two/x", "");
+      await cluster.put("/two/a\0b", "");
+      await cluster.put("/other/two/привет\0", "");
+      await cluster.addUser(user, { "/two/": "READWRITE" });
+      await cluster.enableAuth();
+      await cluster.put("/two/Привет", "", { token: await cluster.authenticate(user) });
+      await cluster.compact(start - 1, { purge: true }); // Earlier cases have the same keys.
+      await ui.open("activity?prefix=/two/", { user: "root" });
+      await expect(changes(page)).toHaveCount(3);
+
+      await page.getByLabel(field).fill(text);
+
+      await page.reload();
+      await expect(changes(page)).toHaveText(found);
+    });
+  }
+});
+
+test("a filter finds a change behind many that nearly match it", async ({ page, ui, cluster }) => {
+  await cluster.put("/near/Wanted-config", "");
+  await cluster.putMany(300, (i) => `/near/${i}-config`);
+
+  await ui.open("activity?prefix=/near/&filter=wanted-config");
+
+  await expect(changes(page)).toHaveText([/\/near\/Wanted-config/]);
+});

@@ -1,9 +1,7 @@
-import { escapeText } from "../lib/bytes.js";
+import { authorName } from "../lib/author.js";
 import { formatCount, formatTime, num } from "../lib/format.js";
 import { session } from "../lib/session.js";
 import { html } from "../vendor/preact.js";
-
-const CAUSES = { REQUEST: "anonymous", INTERNAL: "the cluster", LEASE_EXPIRY: "lease expiry" };
 
 /** @param {{ millis: import("../lib/format.js").Numeric }} props */
 export function Time({ millis }) {
@@ -19,10 +17,8 @@ export function Time({ millis }) {
  *
  * @param {{ revision: import("../lib/messages.js").RevisionInfo }} props
  */
-export function Author({ revision: { principal, cause } }) {
-  return principal
-    ? html`<bdi>${escapeText(principal)}</bdi>`
-    : html`<span class="muted">${cause ? CAUSES[cause] : "unknown"}</span>`;
+export function Author({ revision }) {
+  return html`<bdi class=${revision.principal ? undefined : "muted"}>${authorName(revision)}</bdi>`;
 }
 
 /**

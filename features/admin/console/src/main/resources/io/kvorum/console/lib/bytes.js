@@ -163,7 +163,7 @@ export const isLongerThan = (key, characters) =>
   (key.length > characters * MAX_CHARACTER_BYTES || charactersOf(key).length > characters);
 
 /** @type {(bytes: Bytes) => Bytes[]} */
-const charactersOf = (bytes) => bytes.match(CHARACTER) ?? [];
+export const charactersOf = (bytes) => bytes.match(CHARACTER) ?? [];
 
 /**
  * Removes the incomplete character that a cut at an arbitrary byte can leave at the end.

@@ -4,7 +4,7 @@ import { Badge, Card } from "../../components/layout.js";
 import { Author, historyStart, Time } from "../../components/revision.js";
 import { Async, Empty } from "../../components/states.js";
 import { Table } from "../../components/table.js";
-import { decodeText, encodeText } from "../../lib/bytes.js";
+import { encodeText } from "../../lib/bytes.js";
 import { formatBytes, formatCount, num, plural } from "../../lib/format.js";
 import { useWritable } from "../../lib/permissions.js";
 import { usePoll } from "../../lib/poll.js";
@@ -17,7 +17,8 @@ import { advanceTail } from "./tail.js";
 
 /** @import { Column } from "../../components/table.js" */
 /** @import { Plan } from "../time-travel/rollback/dialog.js" */
-/** @import { Change, Gap, Selection, Tail } from "./tail.js" */
+/** @import { Selection } from "./query.js" */
+/** @import { Change, Gap, Tail } from "./tail.js" */
 
 const TONES = {
   Created: "ok",
@@ -117,7 +118,7 @@ function Filters({ selection: { filter, author, onlyDeleted } }) {
     updateParams(changes, { replace: true });
   return html`
     <div class="row change-filters">
-      <${Input} type="search" aria-label="Key contains" placeholder="Key contains" value=${decodeText(filter)} onValue=${(/** @type {string} */ text) => update({ filter: encodeText(text) })} />
+      <${Input} type="search" aria-label="Key contains" placeholder="Key contains" value=${filter} onValue=${(/** @type {string} */ text) => update({ filter: encodeText(text) })} />
       <${Input} type="search" aria-label="Author" placeholder="Author (exact name)" value=${author} onValue=${(/** @type {string} */ text) => update({ author: encodeText(text) })} />
       <${Checkbox} checked=${onlyDeleted} onValue=${(/** @type {boolean} */ deleted) => update({ deleted })}>Only deletes<//>
     </div>

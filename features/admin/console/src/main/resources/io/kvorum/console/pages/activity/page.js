@@ -12,7 +12,7 @@ export function ActivityPage({ params }) {
   const { prefix = "", filter = "", author = "", deleted, until } = params;
   const selection = {
     prefix,
-    filter,
+    filter: decodeText(filter),
     author: decodeText(author),
     onlyDeleted: Boolean(deleted),
     until: Number(until) || undefined,

@@ -1,16 +1,12 @@
 import { asApiError, call, stream } from "../../lib/api.js";
-import { directoriesOf, fromBase64, toBase64 } from "../../lib/bytes.js";
+import { directoriesOf, fromBase64 } from "../../lib/bytes.js";
 import { num } from "../../lib/format.js";
 import { KeyBudget, MAX_KEY_BYTES } from "../../lib/key-budget.js";
+import { queryOf } from "./query.js";
 
 /** @import { Bytes } from "../../lib/bytes.js" */
 /** @import { KeyChange, RevisionInfo } from "../../lib/messages.js" */
-
-/**
- * With `until`, the tail ends at that revision instead of following the present.
- *
- * @typedef {{ prefix: Bytes, filter: Bytes, author: string, onlyDeleted: boolean, until?: number }} Selection
- */
+/** @import { ChangeQuery, Selection } from "./query.js" */
 
 /**
  * The selected changes of one revision.
@@ -104,15 +100,6 @@ export async function advanceTail(selection, previous, signal) {
   }
 }
 
-/** @param {Selection} selection */
-function selectorOf({ prefix, filter, author, onlyDeleted }) {
-  const literal = (/** @type {Bytes} */ bytes) => bytes.replace(/[*?\\]/g, "\\$&");
-  const keys = filter
-    ? { globs: [toBase64(`${literal(prefix)}*${literal(filter)}*`)] }
-    : { prefixes: [toBase64(prefix)] };
-  return { ...keys, author, only_deleted: onlyDeleted };
-}
-
 /**
  * Reads backward from `until`. A revision that a call cuts short is read again by the next one.
  *
@@ -123,17 +110,18 @@ function selectorOf({ prefix, filter, author, onlyDeleted }) {
  * @returns {Promise<{ rows: Change[], unread: number }>} `unread` is the latest revision left out
  */
 async function readRows(selection, since, until, signal) {
+  const query = queryOf(selection);
   /** @type {Change[]} */
   const rows = [];
   let unread = until;
   for (let i = 0; i < CALLS_PER_POLL && rows.length < ROWS_PER_POLL && unread > since; i++) {
-    const request = {
-      selector: selectorOf(selection),
-      since: { revision: since },
-      until: { revision: unread },
-      limit: i === 0 ? CHANGES_IN_FIRST_CALL : MAX_COUNTED_CHANGES + 1,
+    const bounds = {
+      since,
+      until: unread,
+      maxChanges: i === 0 ? CHANGES_IN_FIRST_CALL : MAX_COUNTED_CHANGES + 1,
+      maxRows: ROWS_PER_POLL - rows.length,
     };
-    const { page, cut } = await readPage(request, ROWS_PER_POLL - rows.length, signal);
+    const { page, cut } = await readPage(query, bounds, signal);
     rows.push(...page);
     unread = cut ? num(cut.id) : since;
     if (cut && i > 0 && page.length === 0) {
@@ -146,19 +134,29 @@ async function readRows(selection, since, until, signal) {
 }
 
 /**
- * @param {object} request
- * @param {number} maxRows
+ * @param {ChangeQuery} query
+ * @param {{ since: number, until: number, maxChanges: number, maxRows: number }} bounds
  * @param {AbortSignal} signal
  * @returns {Promise<{ page: Change[], cut?: Change }>} the complete rows and, if there are more
  *   changes, what was read of the next one
  */
-async function readPage(request, maxRows, signal) {
+async function readPage({ selector, accepts }, { since, until, maxChanges, maxRows }, signal) {
+  const request = {
+    selector,
+    since: { revision: since },
+    until: { revision: until },
+    // The member would also count the changes that are not accepted.
+    limit: accepts ? 0 : maxChanges + 1,
+  };
+  let count = 0;
   /** @type {Change[]} */
   const page = [];
   const budget = new KeyBudget(MAX_COUNTED_KEY_BYTES);
   const cutShort = () => ({ page: page.slice(0, -1), cut: page.at(-1) });
   for await (const response of stream("History", request, { signal })) {
     for (const change of response.changes ?? []) {
+      if (accepts && !accepts(change)) continue;
+      if (++count > maxChanges) return cutShort();
       const row = rowOf(change);
       const last = page.at(-1);
       const fits = budget.admit(row.key);
@@ -171,7 +169,6 @@ async function readPage(request, maxRows, signal) {
         return cutShort();
       }
     }
-    if (response.more) return cutShort();
   }
   return { page };
 }
