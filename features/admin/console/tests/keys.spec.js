@@ -537,3 +537,29 @@ test("the tree shows the end of a long name", async ({ page, ui, cluster }) => {
 
   expect(await drawnText(row(page, name).getByText(name))).toBe(name);
 });
+
+test("a name without its separator leads to the directory, unless it is a key", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const keys = ["/users/1", "/users-old", "/both", "/both/1", "session:17"];
+  const revision = await putAll(cluster, Object.fromEntries(keys.map((key) => [key, ""])));
+  /** @type {(name: string, query: string) => Promise<void>} */
+  async function expectLeadsTo(name, query) {
+    await page.getByLabel("Go to key").fill(name);
+    await page.keyboard.press("Enter");
+    await expect(page).toHaveURL((url) => url.hash.endsWith(`?${query}`));
+  }
+  await ui.open("keys");
+
+  await expectLeadsTo("/users", "prefix=/users/");
+  await expectLeadsTo("session", "prefix=session:");
+  await expectLeadsTo("/both", "key=/both");
+  await expectLeadsTo("/use", "key=/use");
+
+  await cluster.deletePrefix("/users/");
+  await ui.open(`time-travel?revision=${revision}`);
+  await expect(page.getByRole("slider")).toBeVisible();
+  await expectLeadsTo("/users", `prefix=/users/&revision=${revision}`);
+});

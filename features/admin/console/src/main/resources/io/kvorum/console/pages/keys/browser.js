@@ -1,9 +1,8 @@
-import { Form, Input } from "../../components/controls.js";
 import { Key } from "../../components/key.js";
 import { Async, Empty } from "../../components/states.js";
-import { directoriesOf, parseKey } from "../../lib/bytes.js";
 import { formatBytes, plural } from "../../lib/format.js";
-import { html, useState } from "../../vendor/preact.js";
+import { html } from "../../vendor/preact.js";
+import { GoTo } from "./go-to.js";
 import { Tree } from "./tree/tree.js";
 import { useTree } from "./tree/use-tree.js";
 
@@ -41,20 +40,8 @@ function TreeCard({ revision, ...props }) {
         `;
   return html`
     <section class="card tree-card" aria-label="Tree" aria-busy=${String(query.loading)}>
-      <${GoTo} onSelect=${props.onSelect} />
+      <${GoTo} revision=${revision} onSelect=${props.onSelect} />
       <${Async} query=${query} denied="Your roles do not allow you to read any of these keys.">${content}<//>
     </section>
-  `;
-}
-
-/** @param {{ onSelect: (entry: Entry) => void }} props */
-function GoTo({ onSelect }) {
-  const [text, setText] = useState("");
-  const key = parseKey(text);
-  const go = () => onSelect({ key, directory: directoriesOf(key).at(-1) === key });
-  return html`
-    <${Form} class="tree-go-to" onSubmit=${go}>
-      <${Input} mono aria-label="Go to key" placeholder="Go to a key or a directory" value=${text} onValue=${setText} />
-    <//>
   `;
 }
