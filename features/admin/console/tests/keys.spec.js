@@ -24,6 +24,9 @@ const diff = (page) => page.getByRole("group", { name: "Diff" });
 /** @param {Page} page */
 const editor = (page) => page.getByRole("textbox", { name: /^Value/ });
 
+/** @param {string} text */
+const reversed = (text) => [...text].reverse().join("");
+
 /**
  * @param {Page} page
  * @param {string} action
@@ -469,21 +472,8 @@ test("right-to-left words read from the right, and their directories from the le
   await ui.open("activity?prefix=/i/");
 
   const key = page.getByRole("link", { name: "/i/שלום/בית" });
-  const leftToRight = await key.evaluate((element) => {
-    const letters = [];
-    const texts = document.createTreeWalker(element, NodeFilter.SHOW_TEXT);
-    for (let node = texts.nextNode(); node; node = texts.nextNode()) {
-      for (const [i, letter] of [...(node.textContent ?? "")].entries()) {
-        const range = document.createRange();
-        range.setStart(node, i);
-        range.setEnd(node, i + 1);
-        letters.push({ letter, x: range.getBoundingClientRect().x });
-      }
-    }
-    return letters.sort((a, b) => a.x - b.x).map(({ letter }) => letter);
-  });
 
-  expect(leftToRight).toEqual([..."/i/", ...[..."שלום"].reverse(), "/", ...[..."בית"].reverse()]);
+  expect(await drawnText(key)).toBe(`/i/${reversed("שלום")}/${reversed("בית")}`);
 });
 
 test("a long name is cut between characters, and can be read and copied in full", async ({
@@ -562,4 +552,37 @@ test("a name without its separator leads to the directory, unless it is a key", 
   await ui.open(`time-travel?revision=${revision}`);
   await expect(page.getByRole("slider")).toBeVisible();
   await expectLeadsTo("/users", `prefix=/users/&revision=${revision}`);
+});
+
+test("the names and numbers of a right-to-left value stay in order", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  const [min, max] = ["מינימום", "מקסימום"];
+  const value = `{"${min}": 2, "${max}": 9}`;
+  const drawn = `{"${reversed(min)}": 2, "${reversed(max)}": 9}`;
+  await cluster.put("/limits", value.replace(min, "מינימלי"));
+  const change = await cluster.put("/limits", value);
+
+  await ui.open("keys?key=/limits");
+
+  expect(await drawnText(content(page))).toBe(`{  "${reversed(min)}": 2,  "${reversed(max)}": 9}`);
+  await button(page, "Text").click();
+  await expect(content(page)).toHaveText(value);
+  expect(await drawnText(content(page))).toBe(drawn);
+  await ui.open(`keys?key=/limits&tab=history&change=${change}`);
+  expect(await drawnText(diff(page).locator("ins"))).toBe(`  "${reversed(min)}": 2,`);
+  await ui.open(`keys?search=${min}`);
+  expect(await drawnText(page.getByRole("list", { name: "Matches" }).locator("p"))).toBe(drawn);
+});
+
+test("a right-to-left sentence in a value reads from the right", async ({ page, ui, cluster }) => {
+  await cluster.put("/note", "שלום, ג'ון 12:30 היום");
+
+  await ui.open("keys?key=/note");
+
+  expect(await drawnText(content(page))).toBe(
+    `${reversed("היום")} 12:30 ${reversed("שלום, ג'ון")}`,
+  );
 });

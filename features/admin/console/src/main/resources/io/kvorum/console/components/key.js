@@ -1,3 +1,4 @@
+import { RTL_PHRASE } from "../lib/bidi.js";
 import { abbreviateKey, isLongerThan, segments } from "../lib/bytes.js";
 import { html } from "../vendor/preact.js";
 
@@ -6,11 +7,6 @@ import { html } from "../vendor/preact.js";
 const DEFAULT_MAX_CHARACTERS = 200;
 const MAX_CRUMB_CHARACTERS = 48;
 const MAX_CRUMBS = 8;
-
-const RTL = String.raw`[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]`;
-
-/** Words in a right-to-left script, with the spaces, hyphens, and underscores between them. */
-const RTL_PHRASE = new RegExp(`(${RTL}+(?:[ _-]${RTL}+)*)`, "u");
 
 /**
  * Displays a key or a prefix safely. One with more than `max` characters loses its middle. Its parts

@@ -153,11 +153,12 @@ function Results({ request, onNext }) {
 function Match({ match }) {
   const key = fromBase64(match.key);
   const { before = "", match: found = "", after = "" } = match.excerpt ?? {};
+  const line = before + found + after;
   return html`
     <li>
       <a href=${href("keys", { key })}><${Key} value=${key} /></a>
       ${match.timed_out && html`<p class="muted"><${Badge} tone="warning">Not searched<//> Matching it took too long. Open it, or simplify the pattern.</p>`}
-      ${match.excerpt && html`<p class="mono muted">${visible(before)}<mark>${visible(found)}</mark>${visible(after)}</p>`}
+      ${match.excerpt && html`<p class="mono muted">${visible(before, line)}<mark>${visible(found, line)}</mark>${visible(after, line)}</p>`}
     </li>
   `;
 }

@@ -57,21 +57,22 @@ function withChangeMarked(text, counterpart) {
     .join("")
     .replace(/\r?\n$/, "");
   return [
-    clip(characters.slice(0, head).join(""), MAX_CONTEXT_CHARS),
-    changed && html`<mark>${clip(changed, MAX_CHANGE_CHARS)}</mark>`,
-    clip(following, MAX_CONTEXT_CHARS),
+    clip(characters.slice(0, head).join(""), MAX_CONTEXT_CHARS, text),
+    changed && html`<mark>${clip(changed, MAX_CHANGE_CHARS, text)}</mark>`,
+    clip(following, MAX_CONTEXT_CHARS, text),
   ];
 }
 
 /**
  * @param {string} text
  * @param {number} max
+ * @param {string} line the whole line, if the text is a piece of one
  */
-function clip(text, max) {
-  if (text.length <= 2 * max) return visible(text);
+function clip(text, max, line = text) {
+  if (text.length <= 2 * max) return visible(text, line);
   return [
-    visible(text.slice(0, max / 2)),
+    visible(text.slice(0, max / 2), line),
     html`<span class="escape">${formatCount(text.length - max)} more characters</span>`,
-    visible(text.slice(-max / 2)),
+    visible(text.slice(-max / 2), line),
   ];
 }
