@@ -586,3 +586,30 @@ test("a right-to-left sentence in a value reads from the right", async ({ page, 
     `${reversed("היום")} 12:30 ${reversed("שלום, ג'ון")}`,
   );
 });
+
+test("a new value can be binary, and changing its format never alters it", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await ui.open("keys?new=true");
+  await page.getByRole("textbox", { name: "Key", exact: true }).fill("/blob");
+  await editor(page).fill("é");
+
+  await button(page, "Hex").click();
+  await expect(editor(page)).toHaveValue("c3 a9");
+  await button(page, "Text").click();
+  await expect(editor(page)).toHaveValue("é");
+  await button(page, "Hex").click();
+  await editor(page).fill("00 f");
+  await button(page, "Text").click();
+  await expect(page.getByText("pairs of hexadecimal digits")).toBeVisible();
+  await editor(page).fill("00 ff");
+  await button(page, "Text").click();
+  await expect(page.getByText("editing it as text would alter it")).toBeVisible();
+  await expectAccessible(page);
+  await reviewAnd(page, "Create");
+
+  await expect(page.getByText("Saved.")).toBeVisible();
+  expect(await cluster.get("/blob")).toEqual(Buffer.from([0, 0xff]));
+});

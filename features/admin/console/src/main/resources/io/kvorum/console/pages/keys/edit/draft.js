@@ -22,8 +22,11 @@ export function toDraft(bytes) {
   const text = decoded.slice(bom ? BOM.length : 0).replaceAll("\r\n", "\n");
   const draft = { text, bom, crlf: decoded.includes("\r\n") };
   const isText = !/[^\P{Cc}\t\n]/u.test(text) && draftBytes(draft) === bytes;
-  return isText ? draft : { text: toHex(bytes), hex: true };
+  return isText ? draft : toHexDraft(bytes);
 }
+
+/** @type {(bytes: Bytes) => Draft} */
+export const toHexDraft = (bytes) => ({ text: toHex(bytes), hex: true });
 
 /**
  * @param {Draft} draft

@@ -6,7 +6,7 @@ import { useLoad } from "../../../lib/poll.js";
 import { href, navigate } from "../../../lib/router.js";
 import { html, useLayoutEffect, useRef, useState } from "../../../vendor/preact.js";
 import { MaskNotice } from "../value/mask-notice.js";
-import { DraftField } from "./draft-field.js";
+import { DraftField, MALFORMED_HEX } from "./draft-field.js";
 import { draftBytes, toDraft } from "./draft.js";
 import { ReviewDialog } from "./review.js";
 import { ABSENT, readEarlier, readStored } from "./stored.js";
@@ -101,7 +101,7 @@ function EditForm({ subject, naming, name, base, value, revealed, onClose }) {
       `
       }
       <${DraftField} draft=${edit.draft} onChange=${(/** @type {typeof edit.draft} */ draft) => update({ draft })} />
-      ${malformed && html`<${Notice} tone="danger">The value must consist of pairs of hexadecimal digits.<//>`}
+      ${malformed && html`<${Notice} tone="danger">${MALFORMED_HEX}<//>`}
       <div class="row">
         <${Button} variant="primary" disabled=${!key} denied=${denied} onClick=${review}>Review and save<//>
         <${Button} onClick=${() => close()}>Discard<//>
