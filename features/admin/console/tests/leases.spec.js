@@ -266,6 +266,8 @@ test("a user with one prefix sees only its leases, and cannot revoke a shared on
 
   await expect(rows(page, "Queues by name")).toHaveText([/^bob\/lockLock/]);
   await expect(rows(page, "Leases by ID")).toHaveText([/^1bob\/lock\/11\+/]);
+  await expect(page.getByRole("button", { name: "Revoke lease 1" })).toBeDisabled();
+  await ui.open("leases?prefix=bob/"); // The other key might now be one of this user's own.
   await page.getByRole("button", { name: "Revoke lease 1" }).click();
   await expect(page.getByRole("dialog")).toContainText("This deletes more than 1 key.");
   ui.expectError(/403/);
@@ -327,4 +329,39 @@ test("more contenders, keys, and orphans than are shown at first lead to the res
   await page.getByRole("link", { name: "102 more" }).click();
   await more.click();
   await expect(rows(page, "Keys of the lease")).toHaveCount(107);
+});
+
+test("a reader is not offered Revoke, whether or not the page lists the lease's keys", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.put("app/session", "", { lease: await grant(cluster, 1n) });
+  await cluster.put("secret/session", "", { lease: await grant(cluster, 2n) });
+  await cluster.addUser("bob", { "app/": "READ" });
+  await cluster.enableAuth();
+
+  await ui.open("leases?lease=1", { user: "bob" });
+
+  await expect(page.getByRole("button", { name: "Revoke lease 1" })).toBeDisabled();
+  await ui.open("leases?lease=2");
+  await expect(page.getByRole("button", { name: "Revoke lease 2" })).toBeDisabled();
+  await ui.open("leases?lease=1&prefix=app/other");
+  await expect(page.getByRole("button", { name: "Revoke lease 1" })).toBeDisabled();
+});
+
+test("a user may revoke a lease whose keys it can write but not read", async ({
+  page,
+  ui,
+  cluster,
+}) => {
+  await cluster.put("inbox/session", "", { lease: await grant(cluster, 1n) });
+  await cluster.addUser("bob", { "app/": "READ", "inbox/": "WRITE" });
+  await cluster.enableAuth();
+  await ui.open("leases?lease=1", { user: "bob" });
+
+  await page.getByRole("button", { name: "Revoke lease 1" }).click();
+  await confirmRevoke(page);
+
+  await expect(page.getByText("No such lease")).toBeVisible();
 });

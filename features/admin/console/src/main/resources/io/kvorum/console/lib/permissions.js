@@ -7,7 +7,7 @@ import { Store, useStore } from "./store.js";
 
 /** @import { Bytes } from "./bytes.js" */
 
-/** @typedef {{ start: Bytes, end: Bytes }} Range */
+/** @typedef {{ start: Bytes, end: Bytes, readable?: boolean }} Range */
 
 const INTERVAL_MILLIS = 10_000;
 
@@ -31,7 +31,10 @@ export function usePermissionsPoll() {
   useLayoutEffect(() => ranges.set(data), [data]);
 }
 
-/** Tells whether the user may write a key, all keys with a prefix, or any of them. */
+/**
+ * Tells whether the user may write a key, all keys with a prefix, or any of them, and whether the
+ * user might write a key without being allowed to read it.
+ */
 export function useWritable() {
   const granted = useStore(ranges);
   const endOf = (/** @type {Bytes} */ prefix) => rangeEnd(prefixEnd(prefix));
@@ -43,6 +46,7 @@ export function useWritable() {
     all: (/** @type {Bytes} */ prefix) => reach(prefix) >= endOf(prefix),
     any: (/** @type {Bytes} */ prefix) =>
       granted.some(({ start, end }) => start < endOf(prefix) && prefix < end),
+    anyUnreadable: granted.some(({ readable }) => !readable),
   };
 }
 
@@ -59,9 +63,10 @@ async function loadRanges(name, signal) {
   const responses = await Promise.all(roles.map((role) => call("RoleGet", { role }, { signal })));
   return responses
     .flatMap(({ perm = [] }) => perm.filter(({ permType }) => permType))
-    .map(({ key, range_end }) => {
+    .map(({ key, range_end, permType }) => {
       const start = fromBase64(key);
-      return { start, end: rangeEnd(fromBase64(range_end)) || `${start}\0` };
+      const end = rangeEnd(fromBase64(range_end)) || `${start}\0`;
+      return { start, end, readable: permType === "READWRITE" };
     })
     .sort((a, b) => (a.start < b.start ? -1 : 1));
 }

@@ -50,8 +50,8 @@ export function LeaseList({ prefix, start = "" }) {
       untitled: true,
       numeric: true,
       secondary: true,
-      cell: ({ id, keys }) =>
-        html`<${RevokeButton} small id=${id} keys=${keys} onRevoked=${query.refresh} />`,
+      cell: (lease) =>
+        html`<${RevokeButton} small lease=${lease} filtered=${Boolean(prefix)} onRevoked=${query.refresh} />`,
     },
   ];
   const tableOf = (/** @type {{ leases: Lease[] }} */ { leases }) =>

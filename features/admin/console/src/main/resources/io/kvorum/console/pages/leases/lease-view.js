@@ -37,7 +37,7 @@ export function LeaseView({ id, prefix }) {
   return html`
     <${PageHeader} title="Lease ${formatId(id)}">
       <${BackLink} />
-      ${query.data?.[0] && html`<${RevokeButton} id=${id} keys=${query.data[0].keys} onRevoked=${query.refresh} />`}
+      ${query.data?.[0] && html`<${RevokeButton} lease=${query.data[0]} filtered=${Boolean(prefix)} onRevoked=${query.refresh} />`}
     <//>
     <${Async} query=${query}>${contentOf}<//>
   `;

@@ -169,7 +169,7 @@ function columnsOf({ prefix, kind }, clientOf, onRevoked) {
       numeric: true,
       cell: (row) =>
         row.lease
-          ? html`<${RevokeButton} key=${row.lease} small id=${row.lease} keys=${[row.key]} onRevoked=${onRevoked} />`
+          ? html`<${RevokeButton} key=${row.lease} small lease=${{ id: row.lease, keys: [row.key] }} onRevoked=${onRevoked} />`
           : row.state === "ORPHAN" &&
             html`<${DeleteButton} small entry=${{ key: row.key, directory: false }} onDeleted=${onRevoked} />`,
     },

@@ -17,12 +17,16 @@ import { loadLeases } from "./leases.js";
 const LISTED_KEYS = 5;
 
 /**
- * Revoking a lease deletes its keys, so the user must be allowed to write the known `keys`.
+ * Revoking a lease deletes its keys, so the user must be allowed to write all of them.
  *
- * @param {{ id: Int64, keys: Lease["keys"], small?: boolean, onRevoked: () => void }} props
+ * @param {{ lease: Pick<Lease, "id" | "keys"> & Partial<Lease>, filtered?: boolean, small?: boolean,
+ *   onRevoked: () => void }} props unless the lease's keys were `filtered` by a prefix, its other
+ *   keys are ones that the user may not read
  */
-export function RevokeButton({ id, keys, small, onRevoked }) {
-  const denied = !keys.every(useWritable().key);
+export function RevokeButton({ lease: { id, keys, hasOtherKeys }, filtered, small, onRevoked }) {
+  const writable = useWritable();
+  const mightWriteOthers = filtered ? writable.any("") : writable.anyUnreadable;
+  const denied = !keys.every(writable.key) || (hasOtherKeys && !mightWriteOthers);
   const [asking, setAsking] = useState(false);
   return html`
     <${Button} small=${small} denied=${denied} aria-label="Revoke lease ${formatId(id)}" onClick=${() => setAsking(true)}>Revoke<//>
