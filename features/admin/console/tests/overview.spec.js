@@ -182,6 +182,23 @@ test("when the leader that serves the page is killed, the page links to the othe
   await expect(page.getByText("Auth is disabled.")).toBeVisible();
 });
 
+test("the page links to no member that is known to be down", async ({ page, ui, cluster }) => {
+  const [serving, running, down] = cluster.members;
+  const banner = page.locator(".banner");
+  ui.expectOutage();
+  await down.kill();
+  await ui.open("overview", { member: serving });
+  await expect(banner).toContainText(`${down.name} is down.`);
+
+  await serving.kill();
+
+  await expect(banner).toContainText("This member is not responding.");
+  await expect(banner.getByRole("link")).toHaveText([running.name]);
+  await ui.open("overview", { member: running });
+  await expect(banner).toContainText("This member has no quorum.");
+  await expect(banner).not.toContainText("Try another member");
+});
+
 test("without a quorum, the overview loads, explains the outage, and recovers", async ({
   page,
   ui,

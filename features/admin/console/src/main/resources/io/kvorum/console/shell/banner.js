@@ -120,13 +120,13 @@ const subjects = (members) =>
   `${members.map(({ member }) => memberName(member)).join(", ")} ${members.length === 1 ? "is" : "are"}`;
 
 /**
- * Links to the current view on the other members.
+ * Links to the current view on the other members that responded to the latest health check.
  *
  * @param {{ report: DoctorResponse }} props
  */
 function OtherMembers({ report }) {
   const links = report.members
-    .filter((health) => !isResponder(report, health) && !health.learner)
+    .filter((health) => health.role && !isResponder(report, health) && !health.learner)
     .flatMap(({ member, client_urls = [] }) => {
       const url = client_urls.find((candidate) => /^https?:\/\//.test(candidate));
       return url ? [html`<a href="${url}/ui/${location.hash}">${memberName(member)}</a>`] : [];
