@@ -481,3 +481,19 @@ test("a filter finds a change behind many that nearly match it", async ({ page, 
 
   await expect(changes(page)).toHaveText([/\/near\/Wanted-config/]);
 });
+
+test("the tail stops being live when the user's role is revoked", async ({ page, ui, cluster }) => {
+  await cluster.addUser("bob", { "revoked/": "READ" });
+  await cluster.enableAuth();
+  await cluster.put("revoked/a", "");
+  await ui.open("activity", { user: "bob" });
+  await expect(changes(page)).toHaveCount(1);
+  await expect(page.getByText("Live", { exact: true })).toBeVisible();
+  ui.expectError(/status of 403/);
+
+  await cluster.call("v3/auth/user/revoke", { name: "bob", role: "bob-role" });
+
+  await expect(page.getByText("Permission denied")).toBeVisible();
+  await expect(page.getByText("Live", { exact: true })).toBeHidden();
+  await expect(changes(page)).toHaveCount(0);
+});

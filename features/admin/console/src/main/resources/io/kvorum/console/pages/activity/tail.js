@@ -1,5 +1,5 @@
 import { asApiError, call, stream } from "../../lib/api.js";
-import { directoriesOf, fromBase64 } from "../../lib/bytes.js";
+import { directoriesOf, fromBase64, toBase64 } from "../../lib/bytes.js";
 import { num } from "../../lib/format.js";
 import { KeyBudget, MAX_KEY_BYTES } from "../../lib/key-budget.js";
 import { queryOf } from "./query.js";
@@ -73,6 +73,8 @@ export async function advanceTail(selection, previous, signal) {
   // The revision goes back if the cluster is restored from a backup.
   const tail = previous && previous.revision <= until ? previous : undefined;
   if (tail?.revision === until) {
+    // Revoking a role creates no revision. This call fails if the user may no longer read the keys.
+    await call("List", { prefix: toBase64(selection.prefix), limit: 1 }, { signal });
     return { ...tail, oldest, sampling: false };
   }
 
