@@ -1,6 +1,7 @@
 // These tests need neither a browser nor a cluster.
 import { expect, test } from "@playwright/test";
 import {
+  charactersOf,
   encodeText,
   escapeKey,
   parseKey,
@@ -12,6 +13,8 @@ import {
   formatDuration,
   formatId,
 } from "../src/main/resources/io/kvorum/console/lib/format.js";
+import { queryOf } from "../src/main/resources/io/kvorum/console/pages/activity/query.js";
+import { seededNames } from "./support/names.js";
 
 test("a key shows visible characters as they are, and escapes all others", () => {
   expect(escapeKey(encodeText("/größe/日本 🙂"))).toBe("/größe/日本 🙂");
@@ -28,6 +31,43 @@ test("typing the text of a key yields the same bytes", () => {
   const keys = pairs.flatMap((first) => pairs.map((second) => first + second));
 
   expect(keys.filter((key) => parseKey(escapeKey(key)) !== key)).toEqual([]);
+});
+
+test("any part of a key's text selects its changes, under any of its prefixes", () => {
+  /** @type {(glob: string) => RegExp} */
+  function regexOf(glob) {
+    const source = atob(glob).replace(/\\?[^]/g, (token) =>
+      token === "*" ? "[^]*" : `\\x${Buffer.from(token.slice(-1), "latin1").toString("hex")}`,
+    );
+    return new RegExp(`^${source}$`);
+  }
+  const missed = [];
+
+  for (const key of seededNames(127, 100)) {
+    const characters = charactersOf(key);
+    const parts = characters.flatMap((_, i) => [characters.slice(i), characters.slice(0, i + 1)]);
+    for (const filter of parts.map((part) => escapeKey(part.join("")))) {
+      for (let length = 0; length <= key.length; length++) {
+        const prefix = key.slice(0, length);
+        const { selector, accepts } = queryOf({ prefix, filter, author: "", onlyDeleted: false });
+        const isSent = selector.globs?.some((glob) => regexOf(glob).test(key)) ?? true;
+        if (!isSent || !accepts?.({ key: btoa(key), revision: { revision: "2" } })) {
+          missed.push({ key, prefix, filter });
+        }
+      }
+    }
+  }
+
+  expect(missed).toEqual([]);
+});
+
+test("a filter's globs stay within the member's limit", () => {
+  for (const prefix of ["", "/a/", "a".repeat(300), "*".repeat(2000)]) {
+    for (const filter of ["a".repeat(2000), "1".repeat(2000), "?".repeat(600)]) {
+      const { globs = [] } = queryOf({ prefix, filter, author: "", onlyDeleted: false }).selector;
+      expect(globs.map(atob).join("").length).toBeLessThanOrEqual(1024);
+    }
+  }
 });
 
 test("the range of a prefix ends after its last key", () => {

@@ -1,4 +1,4 @@
-import { decodeText, encodeText } from "../lib/bytes.js";
+import { decodeText, encodeText, escapeText } from "../lib/bytes.js";
 import { updateParams } from "../lib/router.js";
 import { html } from "../vendor/preact.js";
 import { Input } from "./controls.js";
@@ -6,8 +6,14 @@ import { Input } from "./controls.js";
 /** @type {(params: import("../lib/router.js").Params) => string} */
 export const filterOf = (params) => decodeText(params.filter ?? "");
 
-/** @type {(text: string, filter: string) => boolean} */
-export const matchesFilter = (text, filter) => text.toLowerCase().includes(filter.toLowerCase());
+/**
+ * Returns whether a name contains a filter, either as it is or as the console shows it.
+ *
+ * @type {(name: string, filter: string) => boolean}
+ */
+export const matchesFilter = (name, filter) =>
+  name.toLowerCase().includes(filter.toLowerCase()) ||
+  (filter.includes("\\") && escapeText(name).toLowerCase().includes(filter.toLowerCase()));
 
 /**
  * An input whose text is kept in the URL, as the parameter `filter`.

@@ -131,7 +131,9 @@ function Clients({ members, notableLag, params, onChange }) {
 function Connections({ rows, filter, params }) {
   const [limit, showMore] = useLimit(LISTED_ROWS);
   const matching = rows.filter((row) =>
-    matchesFilter([row.address, row.principal, row.user_agent, row.member].join("\n"), filter),
+    [row.address, row.principal ?? "anonymous", row.user_agent ?? "", row.member].some((text) =>
+      matchesFilter(text, filter),
+    ),
   );
   // Sorting by traffic would move the rows under the pointer.
   const sorted = (

@@ -8,6 +8,7 @@ import { plural } from "../../lib/format.js";
 import { KeyBudget } from "../../lib/key-budget.js";
 import { href, updateParams } from "../../lib/router.js";
 import { html, useLayoutEffect, useMemo, useState } from "../../vendor/preact.js";
+import { literalPattern } from "./search-pattern.js";
 import { visible } from "./value/visible.js";
 
 /** @import { ApiError } from "../../lib/api.js" */
@@ -40,9 +41,8 @@ export function Search({ params }) {
   }
 
   const request = {
-    pattern,
+    ...(params.regex ? { pattern, regex: true } : literalPattern(pattern)),
     prefix: toBase64(params.prefix ?? ""),
-    regex: Boolean(params.regex),
     ignore_case: !params.case,
     scope: params.names ? "KEYS_ONLY" : "KEYS_AND_VALUES",
     limit: MAX_MATCHES,

@@ -1,11 +1,9 @@
 import { DELIMITER, RTL_LETTER } from "../../../lib/bidi.js";
 import { html } from "../../../vendor/preact.js";
+import { escapeCharacter } from "./escapes.js";
 
 /** Runs of characters that are invisible or reorder the text, other than tabs. */
 const HIDDEN = /((?:[^\P{Cc}\t]|[\p{Cf}\u2028\u2029])+)/u;
-
-/** @type {Record<string, string>} */
-const SHORT_ESCAPES = { "\r": "\\r", "\n": "\\n" };
 
 /**
  * Renders text with escape sequences in place of the characters that could deceive a reader. Its
@@ -17,8 +15,8 @@ const SHORT_ESCAPES = { "\r": "\\r", "\n": "\\n" };
 export function visible(text, line = text) {
   const hasRtl = RTL_LETTER.test(line);
   return text.split(HIDDEN).map((part, i) => {
-    if (i % 2) return html`<span class="escape">${Array.from(part, escape).join("")}</span>`;
-    return hasRtl ? withDelimitersMarked(part) : part;
+    if (i % 2 === 0) return hasRtl ? withDelimitersMarked(part) : part;
+    return html`<span class="escape">${Array.from(part, escapeCharacter).join("")}</span>`;
   });
 }
 
@@ -27,9 +25,4 @@ function withDelimitersMarked(text) {
   return text
     .split(DELIMITER)
     .map((part, i) => (i % 2 ? html`<span class="delimiter">${part}</span>` : part));
-}
-
-/** @param {string} character */
-function escape(character) {
-  return SHORT_ESCAPES[character] ?? `\\u{${character.codePointAt(0)?.toString(16)}}`;
 }
