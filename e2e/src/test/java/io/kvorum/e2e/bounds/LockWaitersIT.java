@@ -53,7 +53,7 @@ class LockWaitersIT {
               .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(3_600).build())
               .getID();
       acquireAllLocks(kv);
-      int threadsBefore = threads(server);
+      int threadsBefore = startReadThreads(server, kv);
       BlockingQueue<Object> responses = new LinkedBlockingQueue<>();
 
       try (ResidentMemory memory = ResidentMemory.watch(server)) {
@@ -111,6 +111,18 @@ class LockWaitersIT {
             .setCountOnly(true)
             .build();
     await(count + " lock keys").until(() -> kv.range(all).getCount() == count);
+  }
+
+  /// A pool starts a thread for each of its first tasks, so the test's own counts would look like
+  /// threads of the waiters. Returns the number of threads once a count adds none.
+  private static int startReadThreads(ServerProcess server, KVBlockingStub kv)
+      throws IOException, InterruptedException {
+    int before;
+    do {
+      before = threads(server);
+      awaitKeys(kv, CALLS);
+    } while (threads(server) > before);
+    return before;
   }
 
   private static int threads(ServerProcess server) throws IOException {
