@@ -19,7 +19,7 @@ public final class Figures {
     boolean isWhole = magnitude >= 100 || value == Math.rint(value);
     return String.format(
         Locale.ROOT,
-        isWhole ? "%,.0f" : magnitude >= 10 ? "%.1f" : magnitude >= 1 ? "%.2f" : "%.3f",
+        isWhole ? "%.0f" : magnitude >= 10 ? "%.1f" : magnitude >= 1 ? "%.2f" : "%.3f",
         value);
   }
 }

@@ -7,16 +7,22 @@ import java.nio.file.Path;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 
-/// Describes the date, commit and machine of a benchmark run.
-public final class RunInfo {
-  private RunInfo() {}
-
-  /// Returns `date, commit, cores, memory, Java version`.
-  public static String summary() throws IOException {
-    return "%s, %s, %s".formatted(LocalDate.now(ZoneOffset.UTC), commit(), machine());
+/// The circumstances of a benchmark run.
+///
+/// @param baseline the version of the server that Kvorum is compared with
+public record RunInfo(String date, String commit, String machine, String baseline) {
+  /// Describes a run that begins now. The checkout can change before a long one ends.
+  ///
+  /// @param etcd the path of the program
+  public static RunInfo capture(String etcd) throws IOException {
+    return new RunInfo(
+        LocalDate.now(ZoneOffset.UTC).toString(),
+        readCommit(),
+        describeMachine(),
+        readFirstLine(etcd, "--version"));
   }
 
-  private static String commit() throws IOException {
+  private static String readCommit() throws IOException {
     String output = readFirstLine("git", "-C", root().toString(), "rev-parse", "--short", "HEAD");
     return output.matches("[0-9a-f]+") ? output : "unknown commit";
   }
@@ -33,7 +39,7 @@ public final class RunInfo {
     return Path.of(System.getProperty("kvorum.root", "."));
   }
 
-  private static String machine() throws IOException {
+  private static String describeMachine() throws IOException {
     String memory = Files.readAllLines(Path.of("/proc/meminfo")).getFirst().replaceAll("\\D", "");
     return "%d cores, %d GB, Java %s"
         .formatted(

@@ -2,6 +2,7 @@ package io.kvorum.benchmarks.calls;
 
 import io.grpc.netty.GrpcSslContexts;
 import io.kvorum.benchmarks.DiskProbe;
+import io.kvorum.benchmarks.ResultFiles;
 import io.kvorum.benchmarks.load.ProcessUsage;
 import io.kvorum.e2e.CertificateFiles;
 import io.kvorum.e2e.Directories;
@@ -32,10 +33,8 @@ public record CallsSuite(long seed, double scale, int rounds, Pattern nameFilter
   static final String QUOTA_BYTES = Long.toString(32L << 30);
 
   /// Runs the suite, and returns whether the servers' responses were the same in every row.
-  ///
-  /// @param heading begins the results file
-  public boolean run(Path results, String heading) throws IOException, InterruptedException {
-    System.out.println(heading); // has the seed, for a run that fails
+  public boolean run(ResultFiles files) throws IOException, InterruptedException {
+    System.out.println(files.command()); // has the seed, for a run that fails
     System.setProperty("http.maxConnections", "64"); // that the gateway's client keeps alive
     Path directory = Files.createTempDirectory("compare");
     CertificateFiles certificates =
@@ -70,10 +69,8 @@ public record CallsSuite(long seed, double scale, int rounds, Pattern nameFilter
       new EmbeddedRun(stores().getFirst(), directory.resolve("embedded"))
           .time(timer, nameFilter, report);
     }
-    report.write(
-        Files.createDirectories(results).resolve("compare-calls.md"),
-        heading,
-        DiskProbe.syncMillis(directory));
+    report.printSummary(DiskProbe.syncMillis(directory));
+    files.write("calls", report.rows());
     Directories.delete(directory); // retained for debugging after a failure
     return !report.hasDifferences();
   }

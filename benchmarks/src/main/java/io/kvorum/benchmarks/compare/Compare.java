@@ -3,6 +3,7 @@ package io.kvorum.benchmarks.compare;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
+import io.kvorum.benchmarks.ResultFiles;
 import io.kvorum.benchmarks.RunInfo;
 import io.kvorum.benchmarks.calls.CallsSuite;
 import io.kvorum.benchmarks.size.SizeSuite;
@@ -33,7 +34,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /// Starts etcd and Kvorum and runs the same workloads against each in turn, while the other is
-/// idle. Writes a table of ratios and the raw results.
+/// idle. Prints a table of ratios, and writes all results to a file.
 @Command(name = "benchmarks/compare")
 public final class Compare implements Callable<Integer> {
   /// The flags of all servers. Long runs exceed the default quota of 2 GiB. The interval is the one
@@ -125,11 +126,6 @@ public final class Compare implements Callable<Integer> {
     if (etcd != null) {
       var _ = System.setProperty("kvorum.etcd", etcd.toAbsolutePath().toString());
     }
-    String runInfo = // captured first, because the checkout can change during a long run
-        RunInfo.summary()
-            + ", "
-            + RunInfo.readFirstLine(ServerKind.ETCD.command().getFirst(), "--version");
-    Path output = requireNonNullElse(results, RunInfo.root().resolve("benchmarks/results"));
     if (suite == Suite.CALLS) {
       seed = requireNonNullElse(seed, System.currentTimeMillis() / 1_000);
       CallsSuite calls =
@@ -138,11 +134,11 @@ public final class Compare implements Callable<Integer> {
               requireNonNullElse(scale, 1.0),
               requireNonNullElse(rounds, suite.rounds),
               nameFilter);
-      return calls.run(output, "# `%s`\n\n%s.".formatted(command(), runInfo)) ? 0 : 1;
+      return calls.run(resultFiles()) ? 0 : 1;
     }
+    ResultFiles files = resultFiles();
     if (suite == Suite.SIZE) {
-      new SizeSuite(requireNonNullElse(scale, 1.0), nameFilter)
-          .run(output, "# `%s`\n\n%s.".formatted(command(), runInfo));
+      new SizeSuite(requireNonNullElse(scale, 1.0), nameFilter).run(files);
       return 0;
     }
     Comparison comparison = new Comparison();
@@ -158,10 +154,17 @@ public final class Compare implements Callable<Integer> {
       }
     }
     Directories.delete(directory); // retained for debugging after a failure
-    ComparisonReport report = new ComparisonReport(comparison, command(), runInfo);
+    ComparisonReport report = new ComparisonReport(comparison);
     report.print(System.out);
-    report.write(output, "compare-" + suite);
+    files.write(suite.toString(), report.rows());
     return 0;
+  }
+
+  private ResultFiles resultFiles() throws IOException {
+    return new ResultFiles(
+        requireNonNullElse(results, RunInfo.root().resolve("benchmarks/results")),
+        command(),
+        RunInfo.capture(ServerKind.ETCD.command().getFirst()));
   }
 
   private List<Stage> stages() throws IOException {

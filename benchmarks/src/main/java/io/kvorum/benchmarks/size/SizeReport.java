@@ -1,21 +1,19 @@
 package io.kvorum.benchmarks.size;
 
-import static java.util.stream.Collectors.joining;
-
 import io.kvorum.benchmarks.Figures;
+import io.kvorum.benchmarks.ResultFiles;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
-/// The results of one case, as a Markdown table with a column for each contender and size. The file
-/// is rewritten after every figure, so that a run of an hour loses nothing if it fails.
+/// The results of one case, as a table with a column for each contender and size. The file is
+/// rewritten after every figure, so that a run of an hour loses nothing if it fails.
 final class SizeReport {
-  private final Path file;
-  private final String heading;
+  private final ResultFiles files;
+  private final String name;
   private final List<String> columns = new ArrayList<>();
   private final Map<String, Map<String, String>> cellsByRow = new LinkedHashMap<>();
 
@@ -33,10 +31,9 @@ final class SizeReport {
     }
   }
 
-  /// @param heading the lines above the table
-  SizeReport(Path file, String heading) {
-    this.file = file;
-    this.heading = heading;
+  SizeReport(ResultFiles files, String name) {
+    this.files = files;
+    this.name = name;
   }
 
   Column addColumn(Contender contender, String size) {
@@ -51,14 +48,14 @@ final class SizeReport {
   }
 
   private void write() throws IOException {
-    List<String> lines = new ArrayList<>(List.of(heading, ""));
-    lines.add("| | " + String.join(" | ", columns) + " |");
-    lines.add("|---|" + "--:|".repeat(columns.size()));
-    cellsByRow.forEach((row, cells) ->
-        lines.add(
-            columns.stream()
-                .map(column -> cells.getOrDefault(column, ""))
-                .collect(joining(" | ", "| " + row + " | ", " |"))));
-    var _ = Files.write(file, lines);
+    List<List<String>> rows = new ArrayList<>();
+    rows.add(row("figure", columns.stream()));
+    cellsByRow.forEach((figure, cells) ->
+        rows.add(row(figure, columns.stream().map(column -> cells.getOrDefault(column, "")))));
+    files.write(name, rows);
+  }
+
+  private static List<String> row(String label, Stream<String> cells) {
+    return Stream.concat(Stream.of(label), cells).toList();
   }
 }

@@ -1,8 +1,7 @@
 package io.kvorum.benchmarks.size;
 
+import io.kvorum.benchmarks.ResultFiles;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 
@@ -19,9 +18,7 @@ public record SizeSuite(double scale, Pattern nameFilter) {
   }
 
   /// Runs the cases that match the filter.
-  ///
-  /// @param heading begins each results file
-  public void run(Path results, String heading) throws IOException, InterruptedException {
+  public void run(ResultFiles files) throws IOException, InterruptedException {
     List<SizeCase> cases =
         List.of(
             new GrowthCase("keys", Contents.SMALL_KEYS, scale),
@@ -32,9 +29,7 @@ public record SizeSuite(double scale, Pattern nameFilter) {
             new LargeClusterCase.OnVolume(scale));
     for (SizeCase sizeCase : cases) {
       if (nameFilter.matcher(sizeCase.name()).find()) {
-        Path file =
-            Files.createDirectories(results).resolve("compare-size-" + sizeCase.name() + ".md");
-        SizeReport report = new SizeReport(file, heading);
+        SizeReport report = new SizeReport(files, "size-" + sizeCase.name());
         for (Contender contender : Contender.values()) {
           sizeCase.run(contender, report);
         }

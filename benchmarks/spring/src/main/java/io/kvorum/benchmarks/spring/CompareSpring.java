@@ -17,7 +17,7 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.springframework.util.FileSystemUtils;
 
-/// Runs three replicas of [Service] and a caller on each [Store] in turn, and prints a table. See
+/// Runs three replicas of [Service] and a caller on each [Store] in turn, and prints CSV. See
 /// `benchmarks/README.md` for the method.
 public final class CompareSpring {
   private static final int REPLICAS = 3;
@@ -43,8 +43,8 @@ public final class CompareSpring {
   public static void main(String[] args) throws Exception {
     Path directory = Files.createTempDirectory("kvorum-spring-");
     System.out.println(
-        "| store | first changes: median, ms | later changes: median, ms | later changes: maximum, ms"
-            + " | rollout of the replicas: failed calls | rollout of the servers: failed calls |\n|---|--:|--:|--:|--:|--:|");
+        "store,\"first changes: median, ms\",\"later changes: median, ms\",\"later changes: maximum, ms\""
+            + ",rollout of the replicas: failed calls,rollout of the servers: failed calls");
     try (Store kvorum = Store.kvorum(args[0], directory)) {
       new CompareSpring(kvorum, directory).run();
     }
@@ -69,7 +69,7 @@ public final class CompareSpring {
       double[] later = Arrays.stream(millis, FIRST_CHANGES, CHANGES).sorted().toArray();
       System.out.printf(
           Locale.ROOT,
-          "| %s | %.0f | %.0f | %.0f | %s | %s |%n",
+          "%s,%.0f,%.0f,%.0f,%s,%s%n",
           store.name(),
           first[first.length / 2],
           later[later.length / 2],
