@@ -25,7 +25,8 @@ public final class DiskProbe {
   private DiskProbe() {}
 
   /// Returns the median time to read a random block of some files in a directory, after dropping
-  /// them from the page cache. Leaves out the log, much of which is allocated but not written.
+  /// them from the page cache. Leaves out the log, much of which is allocated but not written. The
+  /// result is too low for a file that is mapped, as etcd's is, because that stays in the cache.
   public static double readMillis(Path directory) throws IOException {
     List<Path> files;
     try (Stream<Path> all = Files.walk(directory)) {

@@ -27,6 +27,9 @@ import org.HdrHistogram.Histogram;
 /// One client reads from a real [ApiServer], beside writes that concern none of its resources. The
 /// writes go straight to the store, so the API server's CPU time is that of the reads and of the
 /// progress notifications.
+///
+/// The client uses JSON over TLS, and names no resource version. Kubernetes 1.34 sends every get to
+/// the store. From 1.38 on, gets wait for the cache as lists do.
 final class ConsistentReadCase implements BenchmarkCase {
   private static final String CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
   private static final int CONFIG_MAP_COUNT = 10;

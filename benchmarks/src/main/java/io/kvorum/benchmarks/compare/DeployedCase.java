@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.Map;
 
 /// Runs another case with the delays of a deployment. They change while the members keep running,
-/// so all deployments share one long warm-up.
+/// so all deployments share one long warm-up. A title such as "minute 15" is therefore right only
+/// if the cases before it have run too.
 record DeployedCase(
     PeerLink link, Deployment deployment, String title, Schedule schedule, BenchmarkCase inner)
     implements BenchmarkCase {

@@ -1,6 +1,8 @@
-/// The load of a Kubernetes cluster, modeled on a recording of its API server. Start at
-/// [io.kvorum.benchmarks.kubernetes.ControlPlane]. `benchmarks/README.md` lists the calls.
+/// The load of a Kubernetes cluster. Start at [io.kvorum.benchmarks.kubernetes.ControlPlane].
 /// [io.kvorum.benchmarks.kubernetes.ApiServer] runs a real API server instead.
+///
+/// The load is modeled on a recording of 12 minutes of kube-apiserver 1.34.3, with 23,400 objects
+/// and 16 writes per second. That server had 190 connections, and the simulated one has only a few.
 @NullMarked
 package io.kvorum.benchmarks.kubernetes;
 

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.util.Locale;
 
 /// The write loads that represent real use. Decision 24 explains their parameters.
+///
+/// Those that compact do so every five seconds, so a measurement should last a multiple of that.
 public enum ReferenceLoad {
   PODS("Updates 20,000 objects of 8 KiB with compare-and-swap, with one watcher.", 10, 2_000),
   LARGE("Puts 100 KiB of random bytes to 2,000 keys.", 4, 200),
