@@ -102,6 +102,11 @@ public final class CallAccount {
     return connection.ledger().responses().open(this);
   }
 
+  /// Like [#takeResponseMemory], for bytes that other calls can send too.
+  public SparePool.Grant takeSharedResponseMemory() {
+    return connection.ledger().responses().openShared();
+  }
+
   /// Holds the charge until the matching [#release].
   public synchronized void retain() {
     refCount++;

@@ -3,6 +3,7 @@ package io.kvorum.server.admission;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /// A budget from which calls take what is spare, without ever waiting (decision 13).
 ///
@@ -16,6 +17,8 @@ import java.util.Map;
 ///
 /// Thread-safe.
 public final class SparePool {
+  private static final String SHARED_TENANT = "shared copies";
+
   private final long limitBytes;
 
   @GuardedBy("this")
@@ -30,7 +33,12 @@ public final class SparePool {
 
   /// Returns an empty grant for a call.
   public Grant open(CallAccount call) {
-    return new Grant(call);
+    return new Grant(call, call.client().tenantName());
+  }
+
+  /// Returns an empty grant that belongs to no call. All of these together count as one tenant.
+  Grant openShared() {
+    return new Grant(null, SHARED_TENANT);
   }
 
   public long limitBytes() {
@@ -48,9 +56,9 @@ public final class SparePool {
     if (growth != 0) {
       usedBytes += growth;
       tenantBytes.merge(grant.tenant, growth, (held, more) -> held == -more ? null : held + more);
-      if (grant.bytes == 0) {
+      if (grant.call != null && grant.bytes == 0) {
         grant.call.pin();
-      } else if (bytes == 0) {
+      } else if (grant.call != null && bytes == 0) {
         grant.call.unpin();
       }
       grant.bytes = bytes;
@@ -61,13 +69,13 @@ public final class SparePool {
   /// What one call holds for one purpose. While that is anything, the call is
   /// [pinning][CallAccount#pin].
   public final class Grant {
-    private final CallAccount call;
+    private final @Nullable CallAccount call;
     private final String tenant;
     private long bytes; // guarded by the pool
 
-    private Grant(CallAccount call) {
+    private Grant(@Nullable CallAccount call, String tenant) {
       this.call = call;
-      this.tenant = call.client().tenantName();
+      this.tenant = tenant;
     }
 
     /// Shrinks to `wantedBytes`, or grows toward that as far as there is room. Returns the new

@@ -1,6 +1,7 @@
 package io.kvorum.server.response;
 
 import com.google.protobuf.MessageLite;
+import io.kvorum.server.admission.CallAccount;
 import io.kvorum.server.admission.SparePool;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
@@ -62,6 +63,7 @@ public final class Piece {
   private final ResponseStream stream;
   private final List<Part> parts = new ArrayList<>(1);
   private final List<Ahead> ahead = new ArrayList<>(0);
+  private final List<Runnable> sharedReleases = new ArrayList<>(0);
 
   // These are guarded by `this`.
   private SparePool.@Nullable Grant spare; // null while the piece is small
@@ -78,7 +80,7 @@ public final class Piece {
   public synchronized long room(long wantedBytes) {
     if (allocatedBytes + wantedBytes > Math.max(spareBytes, MIN_BYTES) && !isCanceled) {
       if (spare == null) {
-        spare = stream.account().takeResponseMemory();
+        spare = account().takeResponseMemory();
       }
       resize(allocatedBytes + wantedBytes);
     }
@@ -88,8 +90,15 @@ public final class Piece {
   /// Returns whether there is room to [encode][#encodeAhead] this much more. A message can be
   /// compressed only as a whole, so it may then take all that is spare.
   public synchronized boolean canEncodeAhead(int length) {
-    return (allocatedBytes + length <= MAX_AHEAD_BYTES || stream.compressionPool().isPresent())
-        && room(length) == length;
+    return (allocatedBytes + length <= MAX_AHEAD_BYTES || isCompressed()) && room(length) == length;
+  }
+
+  boolean isCompressed() {
+    return stream.compressionPool().isPresent();
+  }
+
+  CallAccount account() {
+    return stream.account();
   }
 
   /// Adds a whole message.
@@ -124,6 +133,19 @@ public final class Piece {
     return ahead.getLast();
   }
 
+  /// Returns views of buffers whose memory is accounted for elsewhere.
+  ///
+  /// @param onRelease runs when the piece no longer needs them
+  Ahead share(List<ByteBuf> buffers, Runnable onRelease) {
+    sharedReleases.add(onRelease);
+    account().pin();
+    count((long) buffers.size() * BUFFER_OVERHEAD_BYTES);
+    List<ByteBuf> views = new ArrayList<>(buffers);
+    views.replaceAll(ByteBuf::retainedDuplicate);
+    ahead.add(new Ahead(views));
+    return ahead.getLast();
+  }
+
   public void append(Ahead bytes) {
     buffers().addAll(bytes.buffers);
     bytes.buffers.clear();
@@ -137,11 +159,13 @@ public final class Piece {
   }
 
   private List<ByteBuf> allocate(int length, Encoder encoder) {
-    synchronized (this) {
-      allocatedBytes += length + BUFFER_OVERHEAD_BYTES;
-      charge(allocatedBytes - spareBytes);
-    }
+    count((long) length + BUFFER_OVERHEAD_BYTES);
     return NetworkBuffers.encode(length, encoder);
+  }
+
+  private synchronized void count(long bytes) {
+    allocatedBytes += bytes;
+    charge(allocatedBytes - spareBytes);
   }
 
   private void resize(long bytes) {
@@ -153,7 +177,7 @@ public final class Piece {
   private void charge(long bytes) {
     long charge = Math.max(0, bytes);
     if (charge != chargedBytes) {
-      stream.account().connection().chargeBuffer(charge - chargedBytes);
+      account().connection().chargeBuffer(charge - chargedBytes);
       chargedBytes = charge;
     }
   }
@@ -192,6 +216,10 @@ public final class Piece {
   void release() {
     parts.forEach(part -> part.buffers().forEach(ByteBuf::release));
     ahead.forEach(bytes -> bytes.buffers.forEach(ByteBuf::release));
+    for (Runnable release : sharedReleases) {
+      release.run();
+      account().unpin();
+    }
     synchronized (this) {
       resize(0);
       charge(0);

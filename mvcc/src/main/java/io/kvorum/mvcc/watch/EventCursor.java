@@ -74,8 +74,13 @@ public final class EventCursor {
 
   /// Returns whether [#peekInMemory] is likely to find the next events.
   public boolean isInMemory() {
-    return !matched.isEmpty()
-        || (position.main() <= extent.lastRevision() && !blockAt(position.main()).isEmpty());
+    return !matched.isEmpty() || isInRing();
+  }
+
+  /// Returns whether the ring buffer has the next event, so that other watchers get the same
+  /// object.
+  public boolean isInRing() {
+    return position.main() <= extent.lastRevision() && !blockAt(position.main()).isEmpty();
   }
 
   /// Returns the next events, up to the one that reaches `bytes`, without blocking. It can return

@@ -10,8 +10,10 @@ import io.kvorum.server.response.Encoder;
 import io.kvorum.server.response.Interruption;
 import io.kvorum.server.response.Piece;
 import io.kvorum.server.response.ResponseSource;
+import io.kvorum.server.response.SharedCopy;
 import io.kvorum.server.service.watch.WatchResponseEncoder.Position;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.LongFunction;
@@ -33,12 +35,16 @@ final class EventSource implements ResponseSource {
   /// Enough to hide the cost of a step, and to read the largest value only once.
   private static final int MAX_READ_BYTES = 2 << 20;
 
+  /// An event in the ring with at least this size is sent from a [SharedCopy].
+  private static final int MIN_SHARED_BYTES = 64 << 10;
+
   /// More than the prefix and the head of a response take.
   private static final int HEAD_BYTES = 512;
 
   private final WatchMessage.ChunkedEvents message;
   private final EventCursor cursor;
   private final WatchResponseEncoder encoder;
+  private final SharedCopy shared;
   private final Context call;
   private final Executor pool;
 
@@ -55,11 +61,13 @@ final class EventSource implements ResponseSource {
   EventSource(
       WatchMessage.ChunkedEvents message,
       WatchResponseEncoder encoder,
+      SharedCopy shared,
       Context call,
       Executor pool) {
     this.message = message;
     this.cursor = message.events();
     this.encoder = encoder;
+    this.shared = shared;
     this.call = call;
     this.pool = pool;
     this.unsentEvents = cursor.count();
@@ -69,16 +77,18 @@ final class EventSource implements ResponseSource {
   @Override
   public CompletableFuture<Boolean> read(Piece piece) {
     if (cursor.isInMemory()) {
-      return CompletableFuture.completedFuture(fill(piece, unsentBytes, cursor::peekInMemory));
+      return CompletableFuture.completedFuture(
+          fill(piece, unsentBytes, cursor::peekInMemory, cursor.isInRing()));
     }
     LongFunction<List<EncodedEvent>> history =
         bytes -> cursor.peekInHistory(bytes).orElseThrow(EventSource::dropped);
     return ReadTask.submit(
-        call, pool, () -> fill(piece, Math.min(unsentBytes, MAX_READ_BYTES), history));
+        call, pool, () -> fill(piece, Math.min(unsentBytes, MAX_READ_BYTES), history, false));
   }
 
   /// Returns whether more pieces follow.
-  private boolean fill(Piece piece, long wantedBytes, LongFunction<List<EncodedEvent>> reader) {
+  private boolean fill(
+      Piece piece, long wantedBytes, LongFunction<List<EncodedEvent>> reader, boolean isInRing) {
     long room = piece.room(HEAD_BYTES + wantedBytes);
     boolean beginsFragment = responseEvents == 0 && message.recipient().allowFragments();
     List<EncodedEvent> events =
@@ -86,8 +96,25 @@ final class EventSource implements ResponseSource {
     if (responseEvents == 0 && !events.isEmpty()) {
       beginResponse(piece, events);
     }
-    cursor.advance(append(piece, events, room - HEAD_BYTES));
+    Optional<Piece.Ahead> copy =
+        isInRing && !events.isEmpty() ? share(piece, events.getFirst()) : Optional.empty();
+    long eventRoom =
+        copy.isPresent()
+            ? events.getFirst().elementSize(message.recipient().withPrevKv())
+            : room - HEAD_BYTES;
+    cursor.advance(append(piece, events, eventRoom, copy));
     return unsentEvents > 0;
+  }
+
+  /// Returns the whole encoded event, if it is large, has not been begun, and can be shared.
+  private Optional<Piece.Ahead> share(Piece piece, EncodedEvent event) {
+    boolean withPrevKv = message.recipient().withPrevKv();
+    int size = event.elementSize(withPrevKv);
+    if (size < MIN_SHARED_BYTES || eventOffset > 0) {
+      return Optional.empty();
+    }
+    return shared.encodeAhead(
+        piece, event, size, out -> WatchFrame.writeEvents(List.of(event), withPrevKv, out));
   }
 
   private void beginResponse(Piece piece, List<EncodedEvent> events) {
@@ -106,7 +133,10 @@ final class EventSource implements ResponseSource {
   }
 
   /// Continues the response with up to `room` bytes, and returns how many events that completes.
-  private int append(Piece piece, List<EncodedEvent> events, long room) {
+  ///
+  /// @param copy those bytes, if they are encoded already
+  private int append(
+      Piece piece, List<EncodedEvent> events, long room, Optional<Piece.Ahead> copy) {
     boolean withPrevKv = message.recipient().withPrevKv();
     long from = eventOffset;
     long length = 0;
@@ -125,7 +155,9 @@ final class EventSource implements ResponseSource {
         responseEvents--;
       }
     }
-    if (length > 0) {
+    if (copy.isPresent()) {
+      piece.append(copy.get());
+    } else if (length > 0) {
       List<EncodedEvent> written = events.subList(0, eventOffset > 0 ? complete + 1 : complete);
       Encoder whole = out -> WatchFrame.writeEvents(written, withPrevKv, out);
       piece.append(

@@ -22,6 +22,7 @@ import io.kvorum.server.pipeline.StreamAuthorizer;
 import io.kvorum.server.response.Piece;
 import io.kvorum.server.response.ResponseSender;
 import io.kvorum.server.response.ResponseSource;
+import io.kvorum.server.response.SharedCopy;
 import io.kvorum.server.transport.net.CallStream;
 import java.util.List;
 import java.util.Optional;
@@ -264,7 +265,8 @@ final class WatchCall extends ServerCall.Listener<WatchRequest> implements Watch
 
   private ResponseSource toSource(WatchMessage message) {
     if (message instanceof WatchMessage.ChunkedEvents chunked) {
-      return new EventSource(chunked, service.encoder, context, service.historyPool);
+      SharedCopy shared = service.sharedCopy(chunked.recipient().withPrevKv());
+      return new EventSource(chunked, service.encoder, shared, context, service.historyPool);
     }
     List<WatchFrame> frames = service.encoder.frames(message);
     return piece -> {

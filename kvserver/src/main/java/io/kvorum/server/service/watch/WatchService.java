@@ -21,6 +21,7 @@ import io.kvorum.server.pipeline.AccessControl;
 import io.kvorum.server.pipeline.ResponseHeaders;
 import io.kvorum.server.pipeline.ServiceContext;
 import io.kvorum.server.pipeline.StreamAuthorizer;
+import io.kvorum.server.response.SharedCopy;
 import io.kvorum.server.transport.net.EventLoops;
 import java.util.List;
 import java.util.Map;
@@ -42,6 +43,8 @@ public final class WatchService implements BindableService {
   final Executor historyPool;
   final AccessControl access;
   private final EventLoops loops;
+  private final SharedCopy eventsWithPrevKv = new SharedCopy();
+  private final SharedCopy eventsWithoutPrevKv = new SharedCopy();
   private final Set<WatchCall> openCalls = ConcurrentHashMap.newKeySet();
   private Optional<AuthState> lastAuthState = Optional.empty(); // confined to the tick thread
 
@@ -96,6 +99,10 @@ public final class WatchService implements BindableService {
     WatchCall watchCall = new WatchCall(call, headers, this, authorizer, loops.current());
     openCalls.add(watchCall);
     return watchCall;
+  }
+
+  SharedCopy sharedCopy(boolean withPrevKv) {
+    return withPrevKv ? eventsWithPrevKv : eventsWithoutPrevKv;
   }
 
   void onCallClosed(WatchCall call) {

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -59,6 +60,33 @@ class EventSourceIT {
             .as("seed %d: %s", seed, requests.get(i))
             .isTrue();
       }
+      channel.shutdownNow();
+    }
+  }
+
+  @Test
+  void largeValue_watchersThatDoNotRead_shareOneCopyUntilTheLastHasIt(@TempDir Path directory)
+      throws Exception {
+    try (WatchTestMember member = new WatchTestMember(directory, Duration.ofMinutes(10))) {
+      ManagedChannel channel = member.connectWithSmallWindow();
+      List<WatchTestClient> clients = new ArrayList<>();
+      for (int i = 0; i < 4; i++) {
+        clients.add(new WatchTestClient(channel, 1));
+        clients.getLast().create(WatchTestClient.key("k"));
+        assertThat(clients.getLast().next().getCreated()).isTrue();
+      }
+      String value = "v".repeat(1_000_000);
+
+      var _ = member.put("k", value);
+      member.awaitSentEvents(clients.size());
+      clients.removeFirst().disconnect();
+
+      for (WatchTestClient client : clients) {
+        member.awaitResponseMemory(value.length(), value.length() + 100_000);
+        assertThat(receive(client, 1).getFirst().getKv().getValue().toStringUtf8().equals(value))
+            .isTrue();
+      }
+      member.awaitResponseMemory(0, 0);
       channel.shutdownNow();
     }
   }

@@ -117,15 +117,31 @@ final class WatchTestMember implements AutoCloseable {
   }
 
   ManagedChannel connect() {
+    return channelBuilder().build();
+  }
+
+  /// Returns a channel whose streams accept only 64 KiB that they have not read.
+  ManagedChannel connectWithSmallWindow() {
+    return channelBuilder().flowControlWindow(64 << 10).build();
+  }
+
+  private NettyChannelBuilder channelBuilder() {
     return NettyChannelBuilder.forAddress((InetSocketAddress) port.addresses().getFirst())
         .usePlaintext()
-        .maxInboundMessageSize(Integer.MAX_VALUE)
-        .build();
+        .maxInboundMessageSize(Integer.MAX_VALUE);
   }
 
   /// Waits until `count` events have been handed to streams.
   void awaitSentEvents(int count) {
     await(() -> hub.stats().sentEvents() >= count);
+  }
+
+  /// Waits until responses hold between `minBytes` and `maxBytes`, inclusive.
+  void awaitResponseMemory(long minBytes, long maxBytes) {
+    await(() -> {
+      long bytes = ledger().responses().usedBytes();
+      return bytes >= minBytes && bytes <= maxBytes;
+    });
   }
 
   /// Waits until the store has no open reads.
