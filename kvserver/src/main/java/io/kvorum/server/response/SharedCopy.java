@@ -38,20 +38,24 @@ public final class SharedCopy {
   /// copy nor the memory for one, or if the piece will be compressed.
   ///
   /// @param value is compared by identity, and must determine what `encoder` writes
+  public Optional<Piece.Ahead> encodeAhead(Piece piece, Object value, int length, Encoder encoder) {
+    Copy copy = piece.isCompressed() ? null : retain(piece, value, length, encoder);
+    // Outside the lock, because the piece charges its connection, which can close others.
+    return copy == null
+        ? Optional.empty()
+        : Optional.of(piece.share(copy.buffers, () -> release(copy)));
+  }
+
   @SuppressWarnings("ReferenceEquality")
-  public synchronized Optional<Piece.Ahead> encodeAhead(
+  private synchronized @Nullable Copy retain(
       Piece piece, Object value, int length, Encoder encoder) {
-    if (piece.isCompressed()) {
-      return Optional.empty();
-    }
     Copy copy = value == latestValue ? latest : encode(piece, length, encoder);
-    if (copy == null) {
-      return Optional.empty();
+    if (copy != null) {
+      latest = copy;
+      latestValue = value;
+      copy.pieces++;
     }
-    latest = copy;
-    latestValue = value;
-    copy.pieces++;
-    return Optional.of(piece.share(copy.buffers, () -> release(copy)));
+    return copy;
   }
 
   private static @Nullable Copy encode(Piece piece, int length, Encoder encoder) {

@@ -35,7 +35,7 @@ class EventSourceIT {
   private final List<Event> history = new ArrayList<>();
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 1, 2, 3})
+  @ValueSource(ints = {0, 1, 2, 3, 20, 21})
   void generatedRevisions_watchedWithAndWithoutSpareMemory_arriveWhole(
       int seed, @TempDir Path directory) throws Exception {
     SplittableRandom random = new SplittableRandom(seed);
