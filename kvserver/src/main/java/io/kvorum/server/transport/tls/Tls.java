@@ -132,9 +132,13 @@ public final class Tls implements AutoCloseable {
     try {
       return TlsCredentials.of(TlsCredentials.read(config), config, endpointType.protocols());
     } catch (GeneralSecurityException e) {
-      throw new IOException(
-          "failed to load the certificates for " + endpointType + " connections", e);
+      throw loadFailure(endpointType, e);
     }
+  }
+
+  private static IOException loadFailure(EndpointType endpointType, Exception cause) {
+    return new IOException(
+        "failed to load the certificates for " + endpointType + " connections", cause);
   }
 
   /// Returns the first pipeline handler for an inbound connection.
@@ -164,10 +168,14 @@ public final class Tls implements AutoCloseable {
   /// for `host`. It uses the JDK's engine, which supports every key type without a fallback.
   public static SslHandler peerClientHandler(TlsConfig config, Channel channel, String host)
       throws IOException {
-    return loadCredentials(EndpointType.PEER, config)
-        .withJdkEngine()
-        .clientContext()
-        .newHandler(channel.alloc(), host, 0);
+    generateCertificate(config);
+    try {
+      return TlsCredentials.outboundOnly(config)
+          .clientContext()
+          .newHandler(channel.alloc(), host, 0);
+    } catch (GeneralSecurityException e) {
+      throw loadFailure(EndpointType.PEER, e);
+    }
   }
 
   /// Returns the `SslHandler` for an inbound connection.

@@ -45,7 +45,8 @@ import org.jspecify.annotations.Nullable;
 /// reload creates a new instance.
 final class TlsCredentials {
   /// The type of the in-memory key stores. The JDK's default, PKCS12, encrypts each key with 10,000
-  /// hash iterations, which noticeably slows startup.
+  /// hash iterations, which noticeably slows startup. Netty ignores the type when it builds a
+  /// server context for the JDK's engine.
   private static final String KEY_STORE_TYPE = "JKS";
 
   /// The TLS 1.3 cipher suites. The configuration only covers TLS 1.2 suites.
@@ -124,6 +125,20 @@ final class TlsCredentials {
         config,
         protocols,
         OpenSsl.isAvailable() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK);
+  }
+
+  /// Reads and parses only what an outbound connection on the JDK's engine needs. A server context
+  /// would cost more than the connection itself.
+  static TlsCredentials outboundOnly(TlsConfig config)
+      throws IOException, GeneralSecurityException {
+    TlsConfig outbound =
+        new TlsConfig(
+            Optional.empty(),
+            config.clientCertificate(),
+            config.selfSigned(),
+            config.trust(),
+            config.protocols());
+    return new TlsCredentials(read(outbound), outbound, List.of(), SslProvider.JDK);
   }
 
   private <T> T parse(Path file, Pem.Parser<T> parser) throws GeneralSecurityException {

@@ -21,6 +21,8 @@ class PeerHttpResponseIT {
   /// Longer than the test timeout, so that only the peer's response can complete a request.
   private static final Duration TIMEOUT = Duration.ofHours(1);
 
+  private static final int TLS_HANDSHAKE_RECORD = 22;
+
   private TlsConfig tls;
 
   @BeforeEach
@@ -59,6 +61,30 @@ class PeerHttpResponseIT {
   @Test
   void otherProtocol_get_returnsEmpty() throws Exception {
     assertThat(getFromPeerThatSends("SSH-2.0-OpenSSH\r\n")).isEmpty();
+  }
+
+  /// A member makes several requests while it starts, and a server context for each one would slow
+  /// that down.
+  @Test
+  void tlsUrl_get_loadsNoServerCertificate(@TempDir Path empty) throws Exception {
+    TlsConfig withMissingFiles =
+        new TlsConfig(
+            Optional.of(new TlsConfig.KeyPair(empty.resolve("crt"), empty.resolve("key"))),
+            tls.clientCertificate(),
+            tls.selfSigned(),
+            tls.trust(),
+            tls.protocols());
+    try (ServerSocket peer = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String url = "https://127.0.0.1:" + peer.getLocalPort();
+      CompletableFuture<Optional<PeerHttpResponse>> page =
+          CompletableFuture.supplyAsync(
+              () -> PeerHttpResponse.get(url, "/members", TIMEOUT, withMissingFiles),
+              Thread::startVirtualThread);
+      try (Socket connection = peer.accept()) {
+        assertThat(connection.getInputStream().read()).isEqualTo(TLS_HANDSHAKE_RECORD);
+      }
+      assertThat(page.join()).isEmpty();
+    }
   }
 
   private Optional<PeerHttpResponse> getFromPeerThatSends(String response) throws IOException {
