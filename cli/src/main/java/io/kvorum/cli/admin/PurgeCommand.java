@@ -176,6 +176,7 @@ final class PurgeCommand implements Callable<Integer> {
           the new base, do this for each timeline above:
             1. Check that this succeeds without a warning:
                kvorum snapshot verify ARCHIVE --incarnation TIMELINE
+               If the archive is encrypted, add --identity KEY_FILE.
             2. Delete the objects in bases/ and then in changes/ whose index is below the one given.
                It is the number in the "-iINDEX-" of an object's name.
             3. Verify again.
