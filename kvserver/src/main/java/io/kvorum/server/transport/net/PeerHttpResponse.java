@@ -1,9 +1,12 @@
 package io.kvorum.server.transport.net;
 
+import static java.util.Objects.requireNonNull;
+
 import io.kvorum.common.Threads;
 import io.kvorum.raft.peer.PeerAddress;
 import io.kvorum.raft.peer.PeerServer;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.transport.tls.PeerRequestTls;
 import io.kvorum.server.transport.tls.Tls;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
@@ -76,6 +79,11 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
   /// @param timeout applies separately to connecting and to waiting for the peer's first byte
   public static Optional<PeerHttpResponse> get(
       String url, String path, Duration timeout, TlsConfig tls) {
+    return get(url, path, timeout, new PeerRequestTls(tls));
+  }
+
+  private static Optional<PeerHttpResponse> get(
+      String url, String path, Duration timeout, PeerRequestTls tls) {
     Optional<PeerAddress> address = PeerAddress.parse(url);
     if (address.isEmpty()) {
       return Optional.empty();
@@ -95,17 +103,20 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
           .pipeline()
           .addLast(new HttpClientCodec(), new HttpObjectAggregator(MAX_BODY_BYTES), handler);
       if (isTls) {
-        channel.pipeline().addFirst(Tls.peerClientHandler(tls, channel, address.get().host()));
+        channel.pipeline().addFirst(tls.newHandler(channel, address.get().host()));
       }
       channel.config().setAutoRead(true);
       send(channel, path, isTls ? timeout.plus(SERVER_HELLO_GRACE_PERIOD) : timeout);
       return Optional.of(await(handler.response, timeout));
     } catch (IOException | ExecutionException e) {
-      Throwable error = e instanceof ExecutionException ? e.getCause() : e;
+      Throwable error = e instanceof ExecutionException ? requireNonNull(e.getCause()) : e;
+      if (tls.fallBack(error)) {
+        return get(url, path, timeout, tls);
+      }
       if (isTls && channel != null && !(error instanceof ReadTimeoutException)) {
         log.atWarn()
             .addKeyValue("peer-url", url)
-            .addKeyValue("error", error)
+            .addKeyValue("error", Tls.describeFailure(error))
             .log("TLS request to peer failed");
       }
       return Optional.empty(); // the member is not up yet, or the URL does not belong to a member

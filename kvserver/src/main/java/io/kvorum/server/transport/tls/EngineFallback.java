@@ -79,7 +79,7 @@ final class EngineFallback {
         || (key instanceof ECPublicKey ec && ec.getParams().getOrder().bitLength() == P_521_BITS);
   }
 
-  private static boolean isBoringSslLimitation(Throwable failure) {
+  static boolean isBoringSslLimitation(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (BORINGSSL_ERRORS.stream().anyMatch(String.valueOf(cause.getMessage())::contains)) {
         return true;

@@ -132,13 +132,9 @@ public final class Tls implements AutoCloseable {
     try {
       return TlsCredentials.of(TlsCredentials.read(config), config, endpointType.protocols());
     } catch (GeneralSecurityException e) {
-      throw loadFailure(endpointType, e);
+      throw new IOException(
+          "failed to load the certificates for " + endpointType + " connections", e);
     }
-  }
-
-  private static IOException loadFailure(EndpointType endpointType, Exception cause) {
-    return new IOException(
-        "failed to load the certificates for " + endpointType + " connections", cause);
   }
 
   /// Returns the first pipeline handler for an inbound connection.
@@ -162,20 +158,6 @@ public final class Tls implements AutoCloseable {
         channel,
         host,
         TlsRole.SERVER);
-  }
-
-  /// Returns the TLS handler for a one-off connection to a peer, which must present a certificate
-  /// for `host`. It uses the JDK's engine, which supports every key type without a fallback.
-  public static SslHandler peerClientHandler(TlsConfig config, Channel channel, String host)
-      throws IOException {
-    generateCertificate(config);
-    try {
-      return TlsCredentials.outboundOnly(config)
-          .clientContext()
-          .newHandler(channel.alloc(), host, 0);
-    } catch (GeneralSecurityException e) {
-      throw loadFailure(EndpointType.PEER, e);
-    }
   }
 
   /// Returns the `SslHandler` for an inbound connection.
@@ -233,7 +215,8 @@ public final class Tls implements AutoCloseable {
     return handler;
   }
 
-  private static String describeFailure(Throwable failure) {
+  /// Returns the cause of a failed handshake, for the log.
+  public static String describeFailure(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof CertificateException) {
         return String.valueOf(cause.getMessage()); // thrown by our trust manager

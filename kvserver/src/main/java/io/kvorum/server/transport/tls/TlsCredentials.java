@@ -120,16 +120,16 @@ final class TlsCredentials {
   ///   match its certificate
   static TlsCredentials of(Map<Path, ByteString> files, TlsConfig config, List<String> protocols)
       throws IOException, GeneralSecurityException {
-    return new TlsCredentials(
-        files,
-        config,
-        protocols,
-        OpenSsl.isAvailable() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK);
+    return new TlsCredentials(files, config, protocols, preferredEngine());
   }
 
-  /// Reads and parses only what an outbound connection on the JDK's engine needs. A server context
-  /// would cost more than the connection itself.
-  static TlsCredentials outboundOnly(TlsConfig config)
+  static SslProvider preferredEngine() {
+    return OpenSsl.isAvailable() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK;
+  }
+
+  /// Reads and parses only what an outbound connection needs. A server context can cost more than
+  /// the connection itself.
+  static TlsCredentials outboundOnly(TlsConfig config, SslProvider engine)
       throws IOException, GeneralSecurityException {
     TlsConfig outbound =
         new TlsConfig(
@@ -138,7 +138,7 @@ final class TlsCredentials {
             config.selfSigned(),
             config.trust(),
             config.protocols());
-    return new TlsCredentials(read(outbound), outbound, List.of(), SslProvider.JDK);
+    return new TlsCredentials(read(outbound), outbound, List.of(), engine);
   }
 
   private <T> T parse(Path file, Pem.Parser<T> parser) throws GeneralSecurityException {

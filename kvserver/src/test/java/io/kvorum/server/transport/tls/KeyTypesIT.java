@@ -1,10 +1,12 @@
 package io.kvorum.server.transport.tls;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kvorum.client.core.tls.ReloadingTlsContext;
 import io.kvorum.server.config.MemberConfig.TlsConfig;
+import io.kvorum.server.transport.net.PeerHttpResponse;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.Unpooled;
@@ -25,10 +27,12 @@ import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -125,6 +129,31 @@ class KeyTypesIT {
     }
   }
 
+  /// If a request fails, a starting member assumes that the peer is down.
+  @ParameterizedTest
+  @EnumSource
+  void peerWithThisKey_singleRequest_succeeds(KeyType serverKey) throws Exception {
+    TlsConfig client = ca.tlsConfig(ca.issue("client", KeyType.P_256.template()), false);
+    try (Tls server = start("server", serverKey.template())) {
+      String url = "https://" + HOST + ":" + listen(server, NoContentHandler::new);
+
+      assertThat(PeerHttpResponse.get(url, "/members", Duration.ofMinutes(1), client))
+          .map(PeerHttpResponse::status)
+          .contains(204);
+    }
+  }
+
+  @Test
+  void peerOfAnotherCa_singleRequest_fails(@TempDir Path otherDirectory) throws Exception {
+    TestCa other = new TestCa(otherDirectory);
+    TlsConfig client = other.tlsConfig(ca.issue("client", KeyType.P_256.template()), false);
+    try (Tls server = start("server", KeyType.P_256.template())) {
+      String url = "https://" + HOST + ":" + listen(server, NoContentHandler::new);
+
+      assertThat(PeerHttpResponse.get(url, "/members", Duration.ofMinutes(1), client)).isEmpty();
+    }
+  }
+
   @Test
   void unsupportedKey_start_fails() {
     CertificateBuilder ed448 = new CertificateBuilder().algorithm(Algorithm.ed448);
@@ -154,6 +183,10 @@ class KeyTypesIT {
   }
 
   private int listen(Tls tls) throws InterruptedException {
+    return listen(tls, EchoHandler::new);
+  }
+
+  private int listen(Tls tls, Supplier<ChannelHandler> application) throws InterruptedException {
     Channel listener =
         new ServerBootstrap()
             .group(group)
@@ -166,7 +199,7 @@ class KeyTypesIT {
                         .pipeline()
                         .addLast(
                             tls.newServerHandler(Runnable::run, Tls.Preference.DEFAULT),
-                            new EchoHandler());
+                            application.get());
                   }
                 })
             .bind(HOST, 0)
@@ -212,5 +245,15 @@ class KeyTypesIT {
             .channel();
     var _ = channel.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {7}));
     return echoed.get();
+  }
+
+  /// Responds to any bytes with an empty HTTP response.
+  private static final class NoContentHandler extends ChannelInboundHandlerAdapter {
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+      ReferenceCountUtil.release(message);
+      var _ =
+          context.writeAndFlush(Unpooled.copiedBuffer("HTTP/1.1 204 No Content\r\n\r\n", US_ASCII));
+    }
   }
 }
