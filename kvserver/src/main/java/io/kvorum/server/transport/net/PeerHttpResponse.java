@@ -110,10 +110,10 @@ public record PeerHttpResponse(int status, Map<String, String> headers, String b
       return Optional.of(await(handler.response, timeout));
     } catch (IOException | ExecutionException e) {
       Throwable error = e instanceof ExecutionException ? requireNonNull(e.getCause()) : e;
-      if (tls.fallBack(error)) {
-        return get(url, path, timeout, tls);
-      }
       if (isTls && channel != null && !(error instanceof ReadTimeoutException)) {
+        if (tls.fallBack()) {
+          return get(url, path, timeout, tls);
+        }
         log.atWarn()
             .addKeyValue("peer-url", url)
             .addKeyValue("error", Tls.describeFailure(error))

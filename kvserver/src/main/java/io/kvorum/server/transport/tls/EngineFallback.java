@@ -33,6 +33,7 @@ final class EngineFallback {
           "KEY_USAGE_BIT_INCORRECT",
           "WRONG_SIGNATURE_TYPE",
           "ALERT_HANDSHAKE_FAILURE",
+          "ALERT_INTERNAL_ERROR",
           "PEER_DID_NOT_RETURN_A_CERTIFICATE");
 
   private static final int P_521_BITS = 521;
@@ -79,7 +80,7 @@ final class EngineFallback {
         || (key instanceof ECPublicKey ec && ec.getParams().getOrder().bitLength() == P_521_BITS);
   }
 
-  static boolean isBoringSslLimitation(Throwable failure) {
+  private static boolean isBoringSslLimitation(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (BORINGSSL_ERRORS.stream().anyMatch(String.valueOf(cause.getMessage())::contains)) {
         return true;

@@ -36,13 +36,12 @@ public final class PeerRequestTls {
     }
   }
 
-  /// Switches to the JDK's engine if the failure suggests that the peer's key requires it, and
-  /// returns whether the request should be repeated. That is true at most once.
-  public boolean fallBack(Throwable failure) {
-    if (engine == SslProvider.JDK || !EngineFallback.isBoringSslLimitation(failure)) {
-      return false;
-    }
+  /// Switches to the JDK's engine after a failure, and returns whether the request should be
+  /// repeated. That is true at most once. Any failure counts, because a peer can reject a key with
+  /// many different alerts, or with none. It may then also switch its own engine.
+  public boolean fallBack() {
+    boolean hasFallback = engine != SslProvider.JDK;
     engine = SslProvider.JDK;
-    return true;
+    return hasFallback;
   }
 }

@@ -80,8 +80,10 @@ class PeerHttpResponseIT {
           CompletableFuture.supplyAsync(
               () -> PeerHttpResponse.get(url, "/members", TIMEOUT, withMissingFiles),
               Thread::startVirtualThread);
-      try (Socket connection = peer.accept()) {
-        assertThat(connection.getInputStream().read()).isEqualTo(TLS_HANDSHAKE_RECORD);
+      for (int engine = 0; engine < 2; engine++) {
+        try (Socket connection = peer.accept()) {
+          assertThat(connection.getInputStream().read()).isEqualTo(TLS_HANDSHAKE_RECORD);
+        }
       }
       assertThat(page.join()).isEmpty();
     }

@@ -27,20 +27,29 @@ import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// Keys that BoringSSL cannot handle work in every role (decision 14).
 @Tag("full")
@@ -54,17 +63,37 @@ class KeyTypesIT {
 
   enum KeyType {
     P_256,
+    P_521,
     ED25519,
     RSA_FOR_ENCIPHERMENT;
 
-    CertificateBuilder template() {
+    CertificateBuilder template() throws GeneralSecurityException {
       CertificateBuilder builder = new CertificateBuilder().addSanIpAddress(HOST);
       return switch (this) {
         case P_256 -> builder.ecp256();
+        case P_521 -> builder.keyPair(p521());
         case ED25519 -> builder.algorithm(Algorithm.ed25519);
         case RSA_FOR_ENCIPHERMENT -> builder.rsa2048().setKeyUsage(true, KeyUsage.keyEncipherment);
       };
     }
+
+    private static KeyPair p521() throws GeneralSecurityException {
+      KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
+      generator.initialize(new ECGenParameterSpec("secp521r1"));
+      return generator.generateKeyPair();
+    }
+  }
+
+  static Stream<Arguments> allPairs() {
+    List<Arguments> pairs = new ArrayList<>();
+    for (String version : List.of("TLSv1.2", "TLSv1.3")) {
+      for (KeyType serverKey : KeyType.values()) {
+        for (KeyType clientKey : KeyType.values()) {
+          pairs.add(Arguments.of(version, serverKey, clientKey));
+        }
+      }
+    }
+    return pairs.stream();
   }
 
   @BeforeEach
@@ -78,17 +107,12 @@ class KeyTypesIT {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "ED25519, ED25519, 1",
-    "ED25519, P_256, 2",
-    "P_256, ED25519, 2",
-    "RSA_FOR_ENCIPHERMENT, P_256, 2",
-    "P_256, RSA_FOR_ENCIPHERMENT, 2"
-  })
-  void peers_withTheseKeys_connectAndReconnect(
-      KeyType serverKey, KeyType clientKey, int maxAttempts) throws Exception {
-    try (Tls server = start("server", serverKey.template());
-        Tls client = start("client", clientKey.template())) {
+  @MethodSource("allPairs")
+  void peers_withTheseKeys_connectAndReconnect(String version, KeyType serverKey, KeyType clientKey)
+      throws Exception {
+    int maxAttempts = serverKey == clientKey ? 1 : 2;
+    try (Tls server = Tls.start(Tls.EndpointType.PEER, config("server", serverKey, version));
+        Tls client = Tls.start(Tls.EndpointType.PEER, config("client", clientKey, version))) {
       int port = listen(server);
       Function<Channel, ChannelHandler> dial =
           channel -> client.newClientHandler(channel, HOST, port, Runnable::run);
@@ -131,10 +155,11 @@ class KeyTypesIT {
 
   /// If a request fails, a starting member assumes that the peer is down.
   @ParameterizedTest
-  @EnumSource
-  void peerWithThisKey_singleRequest_succeeds(KeyType serverKey) throws Exception {
-    TlsConfig client = ca.tlsConfig(ca.issue("client", KeyType.P_256.template()), false);
-    try (Tls server = start("server", serverKey.template())) {
+  @MethodSource("allPairs")
+  void peers_withTheseKeys_singleRequestSucceeds(
+      String version, KeyType serverKey, KeyType clientKey) throws Exception {
+    TlsConfig client = config("client", clientKey, version);
+    try (Tls server = Tls.start(Tls.EndpointType.PEER, config("server", serverKey, version))) {
       String url = "https://" + HOST + ":" + listen(server, NoContentHandler::new);
 
       assertThat(PeerHttpResponse.get(url, "/members", Duration.ofMinutes(1), client))
@@ -162,6 +187,16 @@ class KeyTypesIT {
         .isInstanceOf(IOException.class)
         .rootCause()
         .hasMessageContaining("the key type for CN=server is not supported");
+  }
+
+  private TlsConfig config(String name, KeyType key, String version) throws Exception {
+    TlsConfig config = ca.tlsConfig(ca.issue(name, key.template()), false);
+    return new TlsConfig(
+        config.serverCertificate(),
+        config.clientCertificate(),
+        config.selfSigned(),
+        config.trust(),
+        new TlsConfig.Protocols(List.of(version), List.of()));
   }
 
   private Tls start(String name, CertificateBuilder template) throws Exception {
