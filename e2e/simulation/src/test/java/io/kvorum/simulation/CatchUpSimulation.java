@@ -99,14 +99,16 @@ final class CatchUpSimulation {
     Scheduler scheduler = Scheduler.activate(seed, new Timeline(out));
     Obstacle obstacle = Obstacle.values()[Math.floorMod(seed, Obstacle.values().length)];
     var cluster = new SimulatedCluster(new SimulatedNetwork(), "n", () -> _ -> {});
-    cluster.network().setWindowBytes(64 << 10);
+    // On a slow link, the larger windows queue more than a health report may take.
+    int windowBytes = (int) scheduler.logUniform(BYTES_PER_SECOND / 2, 3 * BYTES_PER_SECOND);
+    cluster.network().setWindowBytes(windowBytes);
     for (Node node : cluster.nodes()) {
       node.settings().remove("snapshot-catchup-entries"); // fewer would ask for a short log
       node.settings().remove("leader-priority");
       node.settings()
           .put("undo-window", obstacle == Obstacle.SMALL_DISK_AT_THE_FOLLOWER ? "1h" : "0s");
       node.settings().put("undo-window-bytes", String.valueOf(2 * FLOOD_BYTES));
-      node.setHooks(new ScaledLimits(scheduler.logUniform(40_000, 200_000)));
+      node.setHooks(new ScaledLimits(scheduler.logUniform(40_000, 200_000), windowBytes));
     }
     Thread main =
         cluster
@@ -326,7 +328,7 @@ final class CatchUpSimulation {
   }
 
   /// Unlike [TinyLimits], these keep about the proportions of the defaults.
-  private record ScaledLimits(long flushBytes) implements ServerHooks {
+  private record ScaledLimits(long flushBytes, int windowBytes) implements ServerHooks {
     @Override
     public StoreOptions tune(StoreOptions limits) {
       return limits.withFlushBytes(flushBytes);
@@ -349,7 +351,7 @@ final class CatchUpSimulation {
           limits.self(),
           new RaftOptions(
               core.election(),
-              new RaftOptions.Replication(2 * VALUE_BYTES, 64, SEGMENT_BYTES),
+              new RaftOptions.Replication(2 * VALUE_BYTES, 64, windowBytes),
               core.limits(),
               new RaftOptions.Retention(core.retention().entries(), 2 * VALUE_BYTES)),
           limits.tick());

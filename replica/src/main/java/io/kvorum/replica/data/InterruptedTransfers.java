@@ -38,13 +38,13 @@ final class InterruptedTransfers {
 
   /// @param disk the space on the checkpoints' disk
   synchronized void onReports(
-      Collection<MemberId> members, Map<MemberId, Long> appliedIndexes, DiskSpace disk) {
+      Collection<MemberId> members, Map<MemberId, Long> peerIndexes, DiskSpace disk) {
     isDiskNeeded =
         disk.isKnown() && disk.freeBytes() < DiskBudget.headroomBytes(disk.reserveBytes());
     indexes.keySet().retainAll(members);
-    appliedIndexes.forEach((peer, appliedIndex) -> {
+    peerIndexes.forEach((peer, peerIndex) -> {
       Long index = indexes.get(peer);
-      if (index != null && appliedIndex >= index) {
+      if (index != null && peerIndex >= index) {
         onInstalled.accept(peer, index);
         indexes.remove(peer);
       }

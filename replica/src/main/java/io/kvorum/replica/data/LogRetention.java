@@ -63,11 +63,12 @@ final class LogRetention {
     ids.forEach(id -> peers.computeIfAbsent(id, unused -> new Peer(initialIndex)));
   }
 
-  synchronized void onReport(MemberId id, long appliedIndex) {
+  /// @param index the last entry that the peer has applied or acknowledged
+  synchronized void onReport(MemberId id, long index) {
     Peer peer = peers.get(id);
     if (peer != null) {
-      peer.index = Math.min(peer.reportedIndex, appliedIndex);
-      peer.reportedIndex = appliedIndex;
+      peer.index = Math.min(peer.reportedIndex, index);
+      peer.reportedIndex = index;
     }
   }
 

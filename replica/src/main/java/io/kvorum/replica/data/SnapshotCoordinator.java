@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -159,13 +160,27 @@ public final class SnapshotCoordinator implements AutoCloseable {
     // The data's reserve is the larger one, and applies to a log in the same directory.
     logSpace = isLogInDataDirectory ? disks.dataSpace() : disks.logSpace();
     setMembers(members);
-    appliedIndexes.forEach(retention::onReport);
-    interrupted.onReports(members, appliedIndexes, disks.dataSpace());
+    Map<MemberId, Long> peerIndexes = withAcknowledgments(appliedIndexes);
+    peerIndexes.forEach(retention::onReport);
+    interrupted.onReports(members, peerIndexes, disks.dataSpace());
     long index = discardIndex();
     long heldBytes = log.bytesAfter(discardedIndex);
     if (index > discardedIndex && heldBytes - log.bytesAfter(index) > segmentBytes) {
       executor.execute(() -> discard(index));
     }
+  }
+
+  /// A leader goes by what its followers have acknowledged. While one of them replays the log over
+  /// a slow link, the requests for its reports wait behind the entries, and time out.
+  private Map<MemberId, Long> withAcknowledgments(Map<MemberId, Long> appliedIndexes) {
+    Map<MemberId, Long> indexes = new TreeMap<>(appliedIndexes);
+    raft.matchIndexes()
+        .forEach((peer, index) -> {
+          if (index > 0) { // otherwise it has acknowledged nothing in this term
+            indexes.put(peer, index);
+          }
+        });
+    return indexes;
   }
 
   private void setMembers(Collection<MemberId> members) {
