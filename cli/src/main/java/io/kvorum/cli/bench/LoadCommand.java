@@ -130,7 +130,15 @@ abstract class LoadCommand implements Callable<Integer> {
     if (csv != null) {
       report.appendCsv(csv);
     }
-    return result.total().operations() > 0 && result.total().failed() == 0 ? 0 : 1;
+    if (result.total().failed() > 0) {
+      return 1; // the report has the causes
+    }
+    if (result.total().operations() == 0) {
+      throw new CommandException(
+          "no operation finished during the measurement; raise --seconds"
+              + (rate > 0 ? " or --rate" : ""));
+    }
+    return 0;
   }
 
   private void checkOutput() {

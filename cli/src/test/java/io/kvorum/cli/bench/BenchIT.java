@@ -87,6 +87,16 @@ class BenchIT {
         .isEqualTo("mine\nold\n");
   }
 
+  /// The first put falls into the warm-up, and the second one is due long after the end.
+  @Test
+  void load_withNoOperationDueInTheMeasurement_saysWhatToRaise() {
+    Result result =
+        run(Bench::commands, "put --user root:secret --rate 0.001 --warm-up 5 --seconds 1");
+
+    assertThat(result.exitCode()).isPositive();
+    assertThat(result.output()).contains("raise --seconds or --rate");
+  }
+
   @ParameterizedTest
   @CsvSource({
     "put, user name is empty",

@@ -2,7 +2,9 @@ package io.kvorum.benchmarks.load;
 
 import io.grpc.Status;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /// Keeps one operation in flight. The next one starts when the previous one completes or, at a
 /// fixed rate, at its scheduled time. Latency is measured from the scheduled time, which avoids
@@ -16,7 +18,8 @@ final class RequestSlot implements OperationCallback {
   private final long intervalNanos; // 0 for a closed loop
   private final CountDownLatch finished;
   private long startNanos;
-  private volatile boolean stopped;
+  private @Nullable Future<?> scheduledOperation;
+  private boolean stopped;
 
   /// Creates a slot.
   ///
@@ -37,8 +40,16 @@ final class RequestSlot implements OperationCallback {
     connection.loop().execute(this::scheduleNext);
   }
 
+  /// Lets the operation in flight complete, and cancels one that is not due yet.
   void stop() {
-    stopped = true;
+    connection
+        .loop()
+        .execute(() -> {
+          stopped = true;
+          if (scheduledOperation != null && scheduledOperation.cancel(false)) {
+            finished.countDown();
+          }
+        });
   }
 
   @Override
@@ -71,7 +82,7 @@ final class RequestSlot implements OperationCallback {
     if (startNanos <= now) {
       worker.startOperation(this);
     } else {
-      var _ =
+      scheduledOperation =
           connection
               .loop()
               .schedule(() -> worker.startOperation(this), startNanos - now, TimeUnit.NANOSECONDS);
