@@ -169,6 +169,8 @@ class IncarnationIT {
 
     await("a withheld snapshot").until(() -> n1.countLogLines("withholding a snapshot") > 0);
     cluster.transferLeadership(n2);
+    await("n3 to count as behind")
+        .until(() -> n2.process().metric("kvorum_cluster_failure_tolerance") == 0);
     assertThat(n3.receivedSnapshots()).isZero();
     cluster.removeMember(n1);
     awaitDiagnosis(n3, "CORRUPT");

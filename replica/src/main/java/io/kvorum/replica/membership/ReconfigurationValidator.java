@@ -1,5 +1,6 @@
 package io.kvorum.replica.membership;
 
+import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
 import io.kvorum.replica.command.MembershipError;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /// Validates membership changes before they are proposed, to prevent quorum loss
 /// (spec/operations.md §5.6). Checks that depend only on the log are repeated by the state machine
@@ -147,7 +149,11 @@ public final class ReconfigurationValidator {
     MemberId member = new MemberId(id);
     boolean isDown =
         isBehind.test(member) || (!member.equals(self) && connections.uptime(member).isEmpty());
-    return !isDown && countHealthy(voters) - 1 < quorumSize(remaining.size())
+    // The snapshot that a voter needs can be withheld until a member in dispute has been removed
+    // (raft-S12). The alarm rejects all writes, so none has to wait for that voter.
+    boolean isCorrupt = cluster.get().alarms().isActive(AlarmType.CORRUPT);
+    long available = isCorrupt ? connected(voters).count() : countHealthy(voters);
+    return !isDown && available - 1 < quorumSize(remaining.size())
         ? Optional.of(MembershipError.UNHEALTHY)
         : Optional.empty();
   }
@@ -199,12 +205,14 @@ public final class ReconfigurationValidator {
   }
 
   private long countHealthy(List<Member> members) {
+    return connected(members).filter(isBehind.negate()).count();
+  }
+
+  private Stream<MemberId> connected(List<Member> members) {
     return members.stream()
         .map(member -> new MemberId(member.getId()))
         .filter(
-            member -> member.equals(self) || connections.isConnectedFor(member, HEALTH_INTERVAL))
-        .filter(isBehind.negate())
-        .count();
+            member -> member.equals(self) || connections.isConnectedFor(member, HEALTH_INTERVAL));
   }
 
   private static int quorumSize(int members) {

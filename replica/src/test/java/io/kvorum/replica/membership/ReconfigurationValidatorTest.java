@@ -4,6 +4,7 @@ import static io.kvorum.raft.peer.PeerListener.Direction.INCOMING;
 import static io.kvorum.raft.peer.PeerListener.Direction.OUTGOING;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kvorum.proto.etcd.AlarmType;
 import io.kvorum.raft.RoleKind;
 import io.kvorum.raft.membership.MemberId;
 import io.kvorum.raft.node.RaftStatus;
@@ -20,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -35,6 +37,7 @@ class ReconfigurationValidatorTest {
   private final PeerConnectionTracker connections = new PeerConnectionTracker(clock);
   private final List<MemberId> behind = new ArrayList<>();
   private final List<Member> members = new ArrayList<>();
+  private Alarms alarms = Alarms.NONE;
 
   private void voters(int count, int started) {
     for (int id = 1; id <= count; id++) {
@@ -64,7 +67,7 @@ class ReconfigurationValidatorTest {
   private ReconfigurationValidator validatorWith(ReconfigurationChecks checks) {
     ClusterState state =
         new ClusterState(
-            Alarms.NONE, Membership.newBuilder().addAllMembers(members).build(), Optional.empty());
+            alarms, Membership.newBuilder().addAllMembers(members).build(), Optional.empty());
     return new ReconfigurationValidator(
         SELF, checks, 1, () -> state, connections, behind::contains);
   }
@@ -108,6 +111,22 @@ class ReconfigurationValidatorTest {
     assertThat(rejectionOf(removeChange(2))).contains(MembershipError.UNHEALTHY);
     assertThat(rejectionOf(addChange(false))).contains(MembershipError.UNHEALTHY);
     assertThat(rejectionOf(removeChange(3))).isEmpty();
+  }
+
+  @Test
+  void voterIsBehindUnderCorrupt_membershipChanged_countsOnlyForARemoval() {
+    voters(3, 3);
+    connect(2, 3);
+    clock.advance(Duration.ofSeconds(5));
+    behind.add(new MemberId(3));
+
+    alarms = alarms.with(new Alarms.Alarm(new MemberId(2), AlarmType.CORRUPT), OptionalLong.of(1));
+
+    assertThat(rejectionOf(removeChange(2))).isEmpty();
+    assertThat(rejectionOf(addChange(false))).contains(MembershipError.UNHEALTHY);
+    behind.clear();
+    connections.onDisconnected(new MemberId(3), INCOMING);
+    assertThat(rejectionOf(removeChange(2))).contains(MembershipError.UNHEALTHY);
   }
 
   @Test
